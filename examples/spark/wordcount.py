@@ -2,7 +2,8 @@
 
 import sys
 
-from pyspark.sql import SparkSession, functions as f
+from pyspark.sql import SparkSession
+from pyspark.sql import functions as f
 
 spark = SparkSession.builder.appName("wordcount").getOrCreate()
 words = spark.read.text(sys.argv[1]).select(f.explode(f.split("value", r"\W+")).alias("word")).where("word != ''")

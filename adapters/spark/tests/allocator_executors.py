@@ -3,9 +3,10 @@
 import os
 import signal
 
+from pyspark.resource import ExecutorResourceRequests, ResourceProfileBuilder, TaskResourceRequests
+
 from allocator_helpers import is_evenkeel_in_charge, pods, start
 from helpers import evenkeel_pid, get_json, wait_until
-from pyspark.resource import ExecutorResourceRequests, ResourceProfileBuilder, TaskResourceRequests
 
 DECOMMISSIONING = {
     "decommission.enabled": "true",

@@ -4,6 +4,7 @@ import json
 from pathlib import Path
 
 import pyspark
+
 from allocator_helpers import fail, is_evenkeel_in_charge, kubectl, on_demand_claim, pod_watches, pods, start
 from helpers import wait_until
 

@@ -4,8 +4,9 @@ import threading
 import time
 from pathlib import Path
 
-from helpers import active, executors, post, start_context, wait_until
 from pyspark import TaskContext
+
+from helpers import active, executors, post, start_context, wait_until
 
 script = Path("devices.sh").absolute()
 script.write_text("""#!/bin/sh\necho '{"name": "gpu", "addresses": ["a:0", "b"]}'\n""")

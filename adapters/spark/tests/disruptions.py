@@ -5,8 +5,9 @@ import signal
 import threading
 import time
 
-from helpers import active, executor_pid, executors, get, post, start_context, wait_until
 from pyspark import StorageLevel
+
+from helpers import active, executor_pid, executors, get, post, start_context, wait_until
 
 sc = start_context(
     executor_instances=2, ui_enabled="true", ui_port=0, task_maxFailures=1, authenticate="true", authenticate_secret="must not leak",

@@ -3,10 +3,11 @@
 import time
 from pathlib import Path
 
-from helpers import wait_until
 from py4j.protocol import Py4JJavaError
 from pyspark.resource import ExecutorResourceRequests, ResourceProfileBuilder, TaskResourceRequests
 from pyspark.sql import SparkSession
+
+from helpers import wait_until
 
 
 def start_session(**settings):
@@ -80,8 +81,8 @@ profile = ResourceProfileBuilder().require(requests).require(TaskResourceRequest
 def heap_options(_):
     """Returns the -Xmx options of the executor JVM, which is an ancestor of this Python worker."""
     pid = "self"
-    while "-Xmx" not in (cmdline := open(f"/proc/{pid}/cmdline").read()):
-        pid = open(f"/proc/{pid}/stat").read().rsplit(")", 1)[1].split()[1]
+    while "-Xmx" not in (cmdline := Path(f"/proc/{pid}/cmdline").read_text()):
+        pid = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[1]
     return [arg for arg in cmdline.split("\0") if arg.startswith("-Xmx")]
 
 

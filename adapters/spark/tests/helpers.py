@@ -38,7 +38,7 @@ def executors(sc):
 
 
 def active(sc):
-    return sorted((id for id, row in executors(sc).items() if row["isActive"]), key=int)
+    return sorted((executor_id for executor_id, row in executors(sc).items() if row["isActive"]), key=int)
 
 
 def start_blocked_job(sc, tasks):
@@ -55,7 +55,7 @@ def start_blocked_job(sc, tasks):
 
     job = threading.Thread(target=lambda: sums.append(sc.range(0, tasks, numSlices=tasks).map(wait).sum()), daemon=True)
     job.start()
-    wait_until(lambda: all(sc._jsc.sc().taskScheduler().isExecutorBusy(id) for id in active(sc)))
+    wait_until(lambda: all(sc._jsc.sc().taskScheduler().isExecutorBusy(executor_id) for executor_id in active(sc)))
 
     def finish():
         gate.touch()
@@ -66,10 +66,10 @@ def start_blocked_job(sc, tasks):
     return finish
 
 
-def release(sc, id):
+def release(sc, executor_id):
     """Asks Evenkeel to release the executor, and waits until Spark starts to decommission it."""
-    post(sc, f"/v1/executors/{id}/release")
-    wait_until(lambda: sc._jsc.sc().schedulerBackend().executorsPendingDecommission().contains(id))
+    post(sc, f"/v1/executors/{executor_id}/release")
+    wait_until(lambda: sc._jsc.sc().schedulerBackend().executorsPendingDecommission().contains(executor_id))
 
 
 def post(sc, path, body=None):
@@ -95,9 +95,9 @@ def fleet_file(sc):
     return json.loads(Path(sc.getConf().get("spark.evenkeel.token.file")).with_name("fleet.json").read_text())
 
 
-def executor_pid(sc, id):
+def executor_pid(sc, executor_id):
     """Returns the PID of the executor, or None."""
-    return find_process("java", f"--executor-id\0{id}", f"--app-id\0{sc.applicationId}")
+    return find_process("java", f"--executor-id\0{executor_id}", f"--app-id\0{sc.applicationId}")
 
 
 def evenkeel_pid(sc):

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import yaml
+
 from allocators import Settings
 
 MODULE = "github.com/kubeflow/spark-operator/v2@v2.6.1"

@@ -13,31 +13,31 @@ sc = start_context(
 wait_until(lambda: len(active(sc)) == 2)
 
 
-def disconnect(id):
+def disconnect(executor_id):
     """Closes the driver's connection to the executor."""
     name = "org$apache$spark$scheduler$cluster$CoarseGrainedSchedulerBackend$$executorDataMap"
-    getattr(sc._jsc.sc().schedulerBackend(), name)().apply(id).executorEndpoint().client().close()
+    getattr(sc._jsc.sc().schedulerBackend(), name)().apply(executor_id).executorEndpoint().client().close()
 
 
 def lose(inject_fault):
     """Applies the fault to a busy executor. Returns the time until Spark removed it, and the removal reason."""
     finish = start_blocked_job(sc, 8)
-    id = active(sc)[0]
-    inject_fault(id)
+    executor_id = active(sc)[0]
+    inject_fault(executor_id)
     start = time.time()
-    wait_until(lambda: id not in active(sc))
+    wait_until(lambda: executor_id not in active(sc))
     elapsed = time.time() - start
     assert finish() == 28
     wait_until(lambda: len(active(sc)) == 2)
-    return elapsed, executors(sc)[id]["removeReason"]
+    return elapsed, executors(sc)[executor_id]["removeReason"]
 
 
-def freeze(id):
-    os.kill(executor_pid(sc, id), signal.SIGSTOP)
+def freeze(executor_id):
+    os.kill(executor_pid(sc, executor_id), signal.SIGSTOP)
 
 
-print("executor frozen and disconnected:", lose(lambda id: (freeze(id), disconnect(id)))[1])
-elapsed, reason = lose(lambda id: (release(sc, id), freeze(id), disconnect(id)))
+print("executor frozen and disconnected:", lose(lambda executor_id: (freeze(executor_id), disconnect(executor_id)))[1])
+elapsed, reason = lose(lambda executor_id: (release(sc, executor_id), freeze(executor_id), disconnect(executor_id)))
 assert elapsed < 20, f"the executor's tasks waited for {elapsed} s"
 print("executor frozen and disconnected while draining:", reason)
 print("executor frozen with its connection open:", lose(freeze)[1])
@@ -47,7 +47,7 @@ queues = sc._jsc.sc().listenerBus().queues()
 next(queues.get(index) for index in range(queues.size()) if queues.get(index).name() == "executorManagement").stop()
 before = active(sc)
 os.kill(executor_pid(sc, before[0]), signal.SIGKILL)
-new = wait_until(lambda: next((id for id in active(sc) if id not in before), None))
+new = wait_until(lambda: next((executor_id for executor_id in active(sc) if executor_id not in before), None))
 wait_until(lambda: get_json(sc, f"/v1/executors/{new}")["registered"])
 print("the registration was reported without a listener event")
 sc.stop()

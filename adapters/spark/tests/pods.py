@@ -6,8 +6,9 @@ import signal
 import threading
 from pathlib import Path
 
-from helpers import evenkeel_pid, fleet_file, get_json, start_context, wait_until
 from pyspark.resource import ExecutorResourceRequests, ResourceProfileBuilder, TaskResourceRequests
+
+from helpers import evenkeel_pid, fleet_file, get_json, start_context, wait_until
 
 template = Path("template.yaml").absolute()
 template.write_text("{kind: Pod, spec: {containers: [{name: a, resources: {limits: {cpu: 4, example.com/disk: 1}}}]}}")

@@ -31,7 +31,9 @@ def pool(command, jar, size):
         while True:
             status = subprocess.run([command, "status", name, "--executors", "--format", "json"], capture_output=True, check=False)
             executors = json.loads(status.stdout or "{}").get("executors", [])
-            ids = [executor["id"] for executor in executors if executor["registered"] and executor["counting"] and "hired_by" not in executor]
+            ids = [
+                executor["id"] for executor in executors if executor["registered"] and executor["counting"] and "hired_by" not in executor
+            ]
             if len(ids) == size:
                 return ids
             assert time.monotonic() < deadline, status

@@ -3,9 +3,10 @@
 import os
 import signal
 
-from helpers import evenkeel_pid, start_context, wait_until
 from py4j.protocol import Py4JJavaError
 from pyspark.resource import ExecutorResourceRequests, ResourceProfileBuilder, TaskResourceRequests
+
+from helpers import evenkeel_pid, start_context, wait_until
 
 sc = start_context(executor_instances=0, dynamicAllocation_enabled="true", dynamicAllocation_shuffleTracking_enabled="true")
 gpu = ExecutorResourceRequests().resource("gpu", 1)

@@ -27,9 +27,10 @@ print("a kill requested during the restart took effect")
 post(sc, "/v1/fleet/shutdown", {"executors": "delete"})
 try:
     sc.range(0, 10, numSlices=2).map(lambda i: time.sleep(1) or i).sum()
-    raise SystemExit("the job succeeded although the fleet was shut down")
 except Exception as error:
     assert "The fleet was shut down (asked over HTTP)" in str(error), error
+else:
+    raise SystemExit("the job succeeded although the fleet was shut down")
 assert not evenkeel_pid(sc)
 print("shutting down the fleet aborted the job")
 sc.stop()

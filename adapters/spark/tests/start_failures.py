@@ -5,9 +5,10 @@ import signal
 import time
 from pathlib import Path
 
-from helpers import active, executor_pid, executors, start_context, wait_until
 from py4j.protocol import Py4JJavaError
 from pyspark.resource import ResourceProfileBuilder, TaskResourceRequests
+
+from helpers import active, executor_pid, executors, start_context, wait_until
 
 # An executor can start only if its options file exists.
 options = Path("options").absolute()
@@ -30,8 +31,8 @@ print("the job waited for a working executor despite four failed starts")
 for file in options.iterdir():
     file.unlink()
 wait_until(lambda: executor_pid(sc, 2))
-for id in active(sc):
-    os.kill(executor_pid(sc, id), signal.SIGKILL)
+for executor_id in active(sc):
+    os.kill(executor_pid(sc, executor_id), signal.SIGKILL)
 wait_until(lambda: not active(sc))
 try:
     sc.range(0, 1, numSlices=1).withResources(ResourceProfileBuilder().require(TaskResourceRequests().cpus(1)).build).collect()

@@ -12,7 +12,7 @@ from pyspark import SparkConf, SparkContext
 
 rounds, masters = int(sys.argv[1]), sys.argv[2:]
 durations = {master: [] for master in masters}
-for round_number in range(rounds + 1):
+for _ in range(rounds + 1):
     for master in masters:
         conf = SparkConf().setMaster(master).set("spark.executor.instances", 2).set("spark.executor.cores", 1)
         start = time.monotonic()

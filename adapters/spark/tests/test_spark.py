@@ -21,6 +21,7 @@ from pool import pool
 HERE = Path(__file__).parent
 HOME = Path(os.environ["SPARK_HOME"])
 JAR = HERE.parent / "target/evenkeel-spark.jar"
+COMMAND = os.environ.get("EVENKEEL_BIN")
 CONTROL_PLANE = Path(os.environ.get("CONTROL_PLANE", HERE.parents[2] / "target/debug/control-plane"))
 KERBEROS = "-Djava.security.krb5.realm=B -Djava.security.krb5.kdc=127.0.0.1:9"  # the KDC is never contacted
 BACKEND = "CoarseGrainedExecutorBackend"
@@ -46,12 +47,18 @@ def executors(marker):
 class Run:
     """An application that runs under spark-submit."""
 
-    def __init__(self, *program, master="spark+evenkeel://process", command=os.environ.get("EVENKEEL_BIN"), kubeconfig="", **settings):
+    def __init__(self, *program, master="spark+evenkeel://process", command=COMMAND, kubeconfig="", **settings):
         self.marker = f"evenkeel-test-{uuid.uuid4()}"
         args = [HOME / "bin/spark-submit", "--master", master, "--jars", JAR, "--driver-memory", "512m"]
         self.directory = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)  # executors of a killed driver keep writing
         self.disks = [Path(self.directory.name, disk) for disk in ("disk1", "disk2")]
-        settings = {"local.dir": ",".join(map(str, self.disks)), "ui.enabled": "false", "driver.host": "127.0.0.1", "executor.memory": "512m", **settings}
+        settings = {
+            "local.dir": ",".join(map(str, self.disks)),
+            "ui.enabled": "false",
+            "driver.host": "127.0.0.1",
+            "executor.memory": "512m",
+            **settings,
+        }
         if command:
             settings["evenkeel.command"] = command
         for key, value in settings.items():
@@ -61,7 +68,7 @@ class Run:
         env["JAVA_TOOL_OPTIONS"] = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"  # makes short runs a third faster
         if kubeconfig:
             env["KUBECONFIG"] = str(kubeconfig)
-        self.log_file = open(Path(self.directory.name, "log"), "w+")
+        self.log_file = open(Path(self.directory.name, "log"), "w+")  # noqa: SIM115 (finish() closes it)
         Path(self.directory.name, "data").symlink_to(HOME / "data")
         self.process = subprocess.Popen(
             [*map(str, args), *map(str, program)], env=env, text=True, stdout=subprocess.PIPE, stderr=self.log_file, cwd=self.directory.name
@@ -186,7 +193,12 @@ class Short(Base):
             found = subprocess.check_output([*kubectl, "get", "pods", "--field-selector=status.phase=Running", "-o", "json"])
             return json.loads(found)["items"]
 
-        settings = {"executor.instances": 5, "executor.extraJavaOptions": "-Da=1 '-Db=2 3' -Dc=4", "authenticate": "true", "authenticate.secret": "a b"}
+        settings = {
+            "executor.instances": 5,
+            "executor.extraJavaOptions": "-Da=1 '-Db=2 3' -Dc=4",
+            "authenticate": "true",
+            "authenticate.secret": "a b",
+        }
         run = Run(HERE / "wordcount.py", master="spark+evenkeel://kube", kubeconfig=file, **settings)
         self.addCleanup(run.process.kill)
         pod = run.wait_for(lambda: len(pods := running()) == 5 and pods[0])

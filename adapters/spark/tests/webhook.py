@@ -5,9 +5,11 @@ import threading
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from typing import ClassVar
+
+from py4j.protocol import Py4JJavaError
 
 from helpers import get_json, start_context, wait_until
-from py4j.protocol import Py4JJavaError
 
 REJECTIONS = {
     "webhook down": (500, "InternalError", 'Internal error occurred: failed calling webhook "a.b": the server is not there'),
@@ -20,7 +22,7 @@ class Server(BaseHTTPRequestHandler):
     """A minimal API server that has no pods, rejects every new pod, and stores all other objects."""
 
     protocol_version = "HTTP/1.1"
-    objects = {}
+    objects: ClassVar[dict[str, dict]] = {}
 
     def respond(self, status, body):
         data = json.dumps(body).encode()
@@ -79,7 +81,14 @@ server.daemon_threads = True
 threading.Thread(target=server.serve_forever, daemon=True).start()
 context = {"name": "c", "context": {"cluster": "c", "user": "u", "namespace": "default"}}
 cluster = {"name": "c", "cluster": {"server": f"http://127.0.0.1:{server.server_port}"}}
-config = {"apiVersion": "v1", "kind": "Config", "current-context": "c", "clusters": [cluster], "contexts": [context], "users": [{"name": "u", "user": {}}]}
+config = {
+    "apiVersion": "v1",
+    "kind": "Config",
+    "current-context": "c",
+    "clusters": [cluster],
+    "contexts": [context],
+    "users": [{"name": "u", "user": {}}],
+}
 Path("kubeconfig").write_text(json.dumps(config))
 
 sc = start_context(executor_instances=0, dynamicAllocation_enabled="true")

@@ -2,7 +2,8 @@
 
 from operator import add
 
-from pyspark.sql import SparkSession, functions as f
+from pyspark.sql import SparkSession
+from pyspark.sql import functions as f
 
 spark = SparkSession.builder.appName("words").getOrCreate()
 lines = spark.sparkContext.range(0, 100_000, numSlices=16).map(lambda i: f"word{i * i % 97} word{i % 89} word{i % 7}")

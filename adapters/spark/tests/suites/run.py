@@ -40,7 +40,8 @@ CONSTANT_SIZES = {3: 4, 4: 4, 5: 8, 6: 8, 7: 2, 8: 2, 9: 4, 10: 4, 11: 4, 12: 4,
 UTF8, LONG, DOUBLE = 1, 5, 6
 ABSTRACT = 0x400
 SPARK = "org.apache.spark."
-OPENED_PACKAGES = """java.lang java.lang.invoke java.lang.reflect java.io java.net java.nio java.util java.util.concurrent java.util.concurrent.atomic
+OPENED_PACKAGES = """java.lang java.lang.invoke java.lang.reflect java.io java.net java.nio java.util java.util.concurrent
+java.util.concurrent.atomic
     jdk.internal.ref sun.nio.ch sun.nio.cs sun.security.action sun.util.calendar"""
 # Hundreds of JVMs run for a few seconds each, and would otherwise spend most of that time on JIT compilation.
 SHORT_LIVED_JVM_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData"
@@ -96,7 +97,11 @@ def test_jar_entries(jars: Path) -> Iterator[tuple[str, bytes]]:
     for jar in sorted(jars.glob("*-tests.jar"), key=lambda jar: "spark-core" not in jar.name):
         with zipfile.ZipFile(jar) as files:
             for name in files.namelist():
-                if name not in seen and not name.endswith("/") and (name.startswith("META-INF/services/") or not name.startswith("META-INF/")):
+                if (
+                    name not in seen
+                    and not name.endswith("/")
+                    and (name.startswith("META-INF/services/") or not name.startswith("META-INF/"))
+                ):
                     seen.add(name)
                     yield name, files.read(name)
 
@@ -117,15 +122,21 @@ def unpack_tests(directory: Path) -> list[str]:
             else:
                 (directory / "files" / name).parent.mkdir(parents=True, exist_ok=True)
                 (directory / "files" / name).write_bytes(data)
-        subprocess.run(["javac", "-proc:none", "-d", directory / "master", "-cp", f"{directory}/jars/*:{JAR}", *HERE.glob("*.java")], check=True)
+        subprocess.run(
+            ["javac", "-proc:none", "-d", directory / "master", "-cp", f"{directory}/jars/*:{JAR}", *HERE.glob("*.java")], check=True
+        )
         for file in (directory / "master").rglob("*.class"):
             patched.write(file, file.relative_to(directory / "master"))
         patched.writestr(f"META-INF/services/{SPARK}scheduler.ExternalClusterManager", f"{SPARK}scheduler.cluster.evenkeel.SuiteMaster\n")
 
     def starts_cluster(name: str) -> bool:
-        return name in local or name in classes and starts_cluster(classes[name].parent)
+        return name in local or (name in classes and starts_cluster(classes[name].parent))
 
-    return sorted(name.removeprefix(SPARK) for name, class_file in classes.items() if name.endswith("Suite") and not class_file.is_abstract and starts_cluster(name))
+    return sorted(
+        name.removeprefix(SPARK)
+        for name, class_file in classes.items()
+        if name.endswith("Suite") and not class_file.is_abstract and starts_cluster(name)
+    )
 
 
 def prepare(directory: Path) -> list[str]:
@@ -137,7 +148,9 @@ def prepare(directory: Path) -> list[str]:
             old.unlink()
         for part in ("jars", "files", "master", "cache"):
             shutil.rmtree(directory / part, ignore_errors=True)
-        subprocess.run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", "dependency:copy-dependencies", f"-DoutputDirectory={directory}/jars"], check=True)
+        subprocess.run(
+            ["mvn", "-q", "-B", "-f", HERE / "pom.xml", "dependency:copy-dependencies", f"-DoutputDirectory={directory}/jars"], check=True
+        )
         names.write_text("\n".join(unpack_tests(directory)))
     return names.read_text().split()
 
@@ -149,7 +162,13 @@ def create_home(directory: Path, on_evenkeel: bool) -> Path:
     # executors would start slowly.
     path = [*([directory / "changed.jar", JAR] if on_evenkeel else []), directory / "tests.jar", *jars, directory / "files"]
     home = directory / ("evenkeel" if on_evenkeel else "local-cluster")
-    args = ["java", "-Xmx2g", *(f"--add-opens=java.base/{name}=ALL-UNNAMED" for name in OPENED_PACKAGES.split()), "-cp", os.pathsep.join(map(str, path))]
+    args = [
+        "java",
+        "-Xmx2g",
+        *(f"--add-opens=java.base/{name}=ALL-UNNAMED" for name in OPENED_PACKAGES.split()),
+        "-cp",
+        os.pathsep.join(map(str, path)),
+    ]
     args += [f"-Dspark.{setting}" for setting in ("testing=1", "ui.enabled=false", "driver.host=127.0.0.1", f"test.home={home}")]
     (home / "bin").mkdir(parents=True, exist_ok=True)
     for name, extra_args in {"spark-class": [], "spark-submit": [f"{SPARK}deploy.SparkSubmit"]}.items():
@@ -163,7 +182,9 @@ def run(home: Path, suite: str, filters: Sequence[str], excluded: Sequence[str] 
     report, log = home / f"TEST-{SPARK}{suite}.xml", home / f"{suite}.log"
     report.unlink(missing_ok=True)
     log.unlink(missing_ok=True)
-    runner = [f"{SPARK}scheduler.cluster.evenkeel.RunExcept", SPARK + suite, *excluded, "--"] if excluded else ["org.scalatest.tools.Runner"]
+    runner = (
+        [f"{SPARK}scheduler.cluster.evenkeel.RunExcept", SPARK + suite, *excluded, "--"] if excluded else ["org.scalatest.tools.Runner"]
+    )
     args = [f"{home}/bin/spark-class", *runner, "-oWD", "-u", str(home), "-s", SPARK + suite, *filters]
     # Put evenkeel on PATH, because many tests ignore external Spark settings.
     search_path = os.pathsep.join([str(Path(os.environ["EVENKEEL_BIN"]).resolve().parent), os.environ["PATH"]])
@@ -181,10 +202,12 @@ def run(home: Path, suite: str, filters: Sequence[str], excluded: Sequence[str] 
     for test in xml.parse(report).iter("testcase"):
         failure = next((child for child in test if child.tag in ("failure", "error")), None)
         if test.find("skipped") is None:
-            tests[test.get("name", "")] = None if failure is None else ((failure.get("message") or "").strip() or "no failure message").splitlines()[0]
+            tests[test.get("name", "")] = (
+                None if failure is None else ((failure.get("message") or "").strip() or "no failure message").splitlines()[0]
+            )
     output = log.read_text(errors="replace")
     parts = re.split(r"^===== FINISHED \S+: '(.*)' =====$", output, flags=re.MULTILINE)
-    with_fleet = {name for part, name in zip(parts[::2], parts[1::2]) if "===== ON EVENKEEL =====" in part}
+    with_fleet = {name for part, name in zip(parts[::2], parts[1::2], strict=False) if "===== ON EVENKEEL =====" in part}
     return Outcome(tests, with_fleet, "the suite was aborted" if "ABORTED ***" in output else None)
 
 
@@ -202,7 +225,10 @@ def main() -> int:
         known = [] if filters else [test for row_suite, test, _ in rows if row_suite == suite]
         tests, with_fleet, abort_reason = run(evenkeel_home, suite, filters, known)
         passed = {name for name, failure in tests.items() if failure is None}
-        print(f"{suite}: {len(passed)} of {len(tests)} passed in {time.monotonic() - start:.0f} s, {len(passed & with_fleet)} with a fleet", flush=True)
+        print(
+            f"{suite}: {len(passed)} of {len(tests)} passed in {time.monotonic() - start:.0f} s, {len(passed & with_fleet)} with a fleet",
+            flush=True,
+        )
         count.update({"passed": len(passed), "with a fleet": len(passed & with_fleet), "known": len(known)})
         # Fail if a filter no longer matches any test, because coverage would otherwise shrink unnoticed.
         unmatched = [text for text in filters[1::2] if not any(text in name for name in tests)]

@@ -8,7 +8,9 @@ Each output line is a type followed by its fields. A suffix gives the kind of a 
 strings, # integer, ? boolean, ~ string or number, & map of strings or numbers. `:Type` names the type of a nested object. `@`
 lists the versions that have the field, if some versions have the type without it: @36+ means 1.36 and later, @35 only 1.35.
 """
-import json, pathlib, sys
+import json
+import pathlib
+import sys
 
 TYPE_SUFFIXES = {"array": "*", "object": "%", "integer": "#", "boolean": "?"}
 ROOT = "io.k8s.api.core.v1.PodTemplateSpec"
