@@ -1,0 +1,38 @@
+# shellcheck shell=bash
+# Sourced by every part. A part runs in its own process, in the repository root, and stops at the first command that fails.
+set -euo pipefail
+logs=$PWD/target/ci
+mkdir -p "$logs"
+
+# Installs missing Debian packages if run as root. Each argument is COMMAND=PACKAGE, or a name that is both. A failure is only
+# reported here: the command that needs the package fails later.
+install_packages() {
+  local missing=() spec
+  for spec in "$@"; do command -v "${spec%%=*}" >/dev/null || missing+=("${spec#*=}"); done
+  if [ ${#missing[@]} -gt 0 ] && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
+    if ! { apt-get update -qq &&
+      DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${missing[@]}" >"$logs/packages.log"; }; then
+      echo "could not install ${missing[*]}" >&2
+    fi
+  fi
+}
+
+# Tests wait for conditions and are not retried. The exceptions are three tests of a documented time limit, which a stalled
+# machine can miss: how soon the executors of a killed program are gone. They run alone and are retried once.
+retry_once() { "$@" || "$@"; }
+
+build_evenkeel() { cargo build --locked --bin evenkeel; }
+
+# run_suites JOBS SUITE...: runs prebuilt cluster suites, JOBS at a time. Each has its own control plane and mostly waits.
+run_suites() { printf '%s\n' "${@:2}" | xargs -P "$1" -I{} bash .ci/lib/run-suite.sh {}; }
+
+# Succeeds if this machine can run a real node. Exits if the check itself fails.
+node_available() {
+  local status=0
+  tests/node/up.sh --check || status=$?
+  case $status in
+    0) return 0 ;;
+    3) return 1 ;;
+    *) exit 1 ;;
+  esac
+}

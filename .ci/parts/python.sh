@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# Lints all Python files, and tests the installed Python packages.
+source .ci/lib/common.sh
+source .ci/lib/python.sh
+
+venv=$logs/python
+timed_test=test_killed_program_leaves_no_processes # Dask's workers are gone within 5 s
+
+build_evenkeel
+create_python_env "$venv"
+install_packages curl
+export PATH=$venv/bin:$PATH
+
+.ci/lint-scripts python
+export EVENKEEL_DOCS=$PWD/docs
+cd adapters/python
+ruff check .
+ruff format --check .
+mypy
+
+# Remove the copied sources, so that the tests can only import the installed package.
+rm -r "$venv/package/src"
+cd "$venv/package"
+python3 -c 'import dask_evenkeel.cluster'
+pytest -n 3 -k "not $timed_test"
+retry_once pytest -k "$timed_test"

@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# Checks the crates in Cargo.lock against RustSec's advisory-db, which is published as a git repository.
+source .ci/lib/common.sh
+
+database=${ADVISORIES:-$HOME/.cargo/advisory-db}
+if [ ! -d "$database/crates" ]; then
+  echo "NOT CHECKED: there is no advisory database in $database; clone one there, or set ADVISORIES to its directory"
+  exit
+fi
+export PATH=$PWD/target/tools/bin:$PATH
+command -v cargo-audit >/dev/null || cargo install --locked --root target/tools cargo-audit
+cargo audit --no-fetch --no-yanked --db "$database"

@@ -1,0 +1,9 @@
+#!/usr/bin/env bash
+# The Ballista example, which is slow to build: ten queries while executors are killed at random, as processes and as pods.
+source .ci/lib/common.sh
+
+.ci/run assets
+cd examples/ballista
+cargo fmt --check
+cargo test --locked -- --nocapture
+../../tests/node/up.sh -n 2 cargo test --locked --offline -- --ignored --nocapture

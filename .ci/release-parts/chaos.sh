@@ -1,0 +1,6 @@
+#!/usr/bin/env bash
+# Longer chaos tests, on a real control plane and with local processes.
+source .ci/lib/common.sh
+
+CHAOS_ROUNDS=5 cargo test --locked --workspace --test chaos
+CHAOS_SECONDS=1200 CHAOS_SEED=$RANDOM cargo test --locked --workspace --test command -- --ignored --nocapture chaos

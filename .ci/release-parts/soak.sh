@@ -1,0 +1,5 @@
+#!/usr/bin/env bash
+# Runs the soak test for an hour.
+source .ci/lib/common.sh
+
+SOAK_MINUTES=60 cargo test --locked --workspace --test soak

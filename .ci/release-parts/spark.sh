@@ -1,0 +1,16 @@
+#!/usr/bin/env bash
+# Runs all plugin tests with one jar on the latest patch release of each Spark 4.
+source .ci/lib/common.sh
+source .ci/lib/spark.sh
+
+plugin_tests() { (cd adapters/spark/tests && python3 -m unittest -v test_spark test_allocator.Links); }
+
+export PATH=$PWD/target/spark-python/bin:$PATH
+python3 -m venv target/spark-python
+python3 -m pip install -q numpy 'pandas<3' pyarrow # for the examples
+export EVENKEEL_BIN=$PWD/target/release/evenkeel
+cargo build --locked --release
+mvn -q -B -f adapters/spark package
+for version in 4.0.5 4.1.4 4.2.1 4.3.0; do
+  with_spark "$version" plugin_tests
+done

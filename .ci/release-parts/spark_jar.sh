@@ -1,0 +1,7 @@
+#!/usr/bin/env bash
+# Builds the jar with its static binaries, and runs each of them on the fake cluster and on a real control plane. Needs the
+# packages that build.sh names, and qemu-user.
+source .ci/lib/common.sh
+
+jar=$(adapters/spark/build.sh)
+adapters/spark/tests/check_jar.sh "$jar" cargo test --locked --workspace --test end_to_end -- without_leases_and_events
