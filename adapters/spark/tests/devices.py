@@ -12,7 +12,8 @@ script = Path("devices.sh").absolute()
 script.write_text("""#!/bin/sh\necho '{"name": "gpu", "addresses": ["a:0", "b"]}'\n""")
 script.chmod(0o755)
 sc = start_context(
-    executor_instances=3, executor_cores=4, executor_memory="1g", executor_resource_gpu_amount=1, executor_resource_gpu_discoveryScript=script, task_resource_gpu_amount=0.25,
+    executor_instances=3, executor_cores=4, executor_memory="1g", executor_resource_gpu_amount=1,
+    executor_resource_gpu_discoveryScript=script, task_resource_gpu_amount=0.25,
     ui_enabled="true", ui_port=0, resultGetter_threads=1, driver_maxResultSize=0, task_maxFailures=1,
 )  # fmt: skip
 wait_until(lambda: len(active(sc)) == 2)

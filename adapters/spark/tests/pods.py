@@ -14,8 +14,10 @@ template = Path("template.yaml").absolute()
 template.write_text("{kind: Pod, spec: {containers: [{name: a, resources: {limits: {cpu: 4, example.com/disk: 1}}}]}}")
 sc = start_context(
     kubernetes_container_image="i", kubernetes_executor_podTemplateFile=template, kubernetes_executor_request_cores=1,
-    kubernetes_executor_limit_cores=4, executor_resource_gpu_amount=1, executor_resource_gpu_vendor="nvidia.com", task_resource_gpu_amount=1,
-    dynamicAllocation_enabled="true", scheduler_maxRegisteredResourcesWaitingTime="0s", authenticate="true", authenticate_secret="must not leak",
+    kubernetes_executor_limit_cores=4, executor_resource_gpu_amount=1, executor_resource_gpu_vendor="nvidia.com",
+    task_resource_gpu_amount=1,
+    dynamicAllocation_enabled="true", scheduler_maxRegisteredResourcesWaitingTime="0s", authenticate="true",
+    authenticate_secret="must not leak",
     kubernetes_executor_rollInterval="60s",
 )  # fmt: skip
 profile = ResourceProfileBuilder().require(ExecutorResourceRequests().cores(16)).require(TaskResourceRequests().cpus(1)).build
@@ -57,7 +59,8 @@ sc.stop()
 # address, it keeps all traffic on this machine.
 sc = start_context(
     master="spark+evenkeel://process", driver_host="127.0.0.9", driver_bindAddress="127.0.0.1", authenticate="false",
-    dynamicAllocation_enabled="false", scheduler_maxRegisteredResourcesWaitingTime="0s", executor_resource_gpu_amount=0, task_resource_gpu_amount=0,
+    dynamicAllocation_enabled="false", scheduler_maxRegisteredResourcesWaitingTime="0s",
+    executor_resource_gpu_amount=0, task_resource_gpu_amount=0,
 )  # fmt: skip
 command = fleet_file(sc)["groups"]["executors"]["template"]["spec"]["containers"][0]["command"]
 assert command[command.index("--hostname") + 1] == "127.0.0.1", command

@@ -14,7 +14,8 @@ from helpers import active, executor_pid, executors, start_context, wait_until
 options = Path("options").absolute()
 options.mkdir()
 settings = {
-    "executor_extraJavaOptions": f"@{options}/{{{{EXECUTOR_ID}}}}", "scheduler_minRegisteredResourcesRatio": 0, "ui_enabled": "true", "ui_port": 0
+    "executor_extraJavaOptions": f"@{options}/{{{{EXECUTOR_ID}}}}", "scheduler_minRegisteredResourcesRatio": 0,
+    "ui_enabled": "true", "ui_port": 0
 }  # fmt: skip
 
 
