@@ -1,6 +1,6 @@
 # A load test for the controller: 100,000 executors, of which 1% crash each minute.
 #
-#   cargo run --release -p evenkeel-sim -- run examples/churn.yaml --for 1h
+#   cargo run --profile search -p evenkeel-sim -- run examples/churn.yaml --for 1h
 #
 # It runs in virtual time and takes a few minutes. docs/performance.md has the results.
 fleet: churn
