@@ -26,13 +26,20 @@ build_evenkeel() { cargo build --locked --bin evenkeel; }
 # run_suites JOBS SUITE...: runs prebuilt cluster suites, JOBS at a time. Each has its own control plane and mostly waits.
 run_suites() { printf '%s\n' "${@:2}" | xargs -P "$1" -I{} bash .ci/lib/run-suite.sh {}; }
 
-# Succeeds if this machine can run a real node. Exits if the check itself fails.
+# skip NAME REASON: reports a check that cannot run on this machine. See .ci/expected-skips.
+skip() {
+  echo "SKIPPED $1: $2" >&2
+  echo "$1: $2" >>"${EVENKEEL_SKIP_LOG:-/dev/null}"
+}
+
+# node_available NAME: succeeds if this machine can run a real node, and otherwise reports NAME as skipped. Exits if only
+# something that can be built or installed is missing.
 node_available() {
-  local status=0
-  tests/node/up.sh --check || status=$?
+  local reason status=0
+  reason=$(tests/node/up.sh --check 2>&1) || status=$?
   case $status in
     0) return 0 ;;
-    3) return 1 ;;
-    *) exit 1 ;;
+    3) skip "$1" "$reason" && return 1 ;;
+    *) echo "$reason" >&2 && exit 1 ;;
   esac
 }

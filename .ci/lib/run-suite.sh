@@ -10,7 +10,7 @@ else
   command=(cargo test --locked --workspace --test "$suite")
 fi
 if "${command[@]}" >"$log" 2>&1; then
-  echo "$suite passed in $SECONDS s: $(grep -h '^test result\|passed in' "$log" | tail -n 1)"
+  echo "$suite passed in $SECONDS s: $(grep -h '^test result\|passed in\|^SKIPPED' "$log" | tail -n 1)"
 else
   tail -n 300 "$log"
   echo "$suite FAILED after $SECONDS s"

@@ -8,6 +8,9 @@ spark_assets() {
   PYTHONPATH=adapters/spark/tests/suites python3 -B -c 'import pathlib, run; run.prepare(pathlib.Path("target/spark-suites").resolve())'
 }
 
+# The plugin's tests start a control plane with this program. The `cluster` part of .ci/run has usually built it.
+build_control_plane_launcher() { [ -x target/debug/control-plane ] || cargo build --locked --workspace --bin control-plane; }
+
 # with_spark VERSION COMMAND...: downloads that Spark, runs the command with SPARK_HOME set, and removes the large download.
 # `set -e` does not apply inside the command, so a function must chain its steps with `&&`.
 with_spark() {

@@ -6,6 +6,7 @@ source .ci/lib/spark.sh
 timed_tests=outlives_a_killed_program # Spark's executors, as processes and as pods, are gone within 10 s
 
 build_evenkeel
+build_control_plane_launcher
 spark_assets
 export SPARK_HOME=$PWD/target/spark-4.0.2
 
@@ -25,7 +26,7 @@ python3 adapters/spark/tests/suites/run.py target/spark-suites \
   'launcher.LauncherBackendSuite:standalone'
 
 # One job in cluster mode with Evenkeel's allocator on a real node.
-if node_available; then
+if node_available test_cluster_mode; then
   [ -x /usr/bin/python3 ] || install_packages none=python3 # the image gets Debian's Python
   cd adapters/spark/tests
   ../../../tests/node/up.sh python3 -m unittest test_cluster_mode.Short

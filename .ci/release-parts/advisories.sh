@@ -4,7 +4,7 @@ source .ci/lib/common.sh
 
 database=${ADVISORIES:-$HOME/.cargo/advisory-db}
 if [ ! -d "$database/crates" ]; then
-  echo "NOT CHECKED: there is no advisory database in $database; clone one there, or set ADVISORIES to its directory"
+  skip advisories "there is no advisory database in $database; clone one there, or set ADVISORIES to its directory"
   exit
 fi
 export PATH=$PWD/target/tools/bin:$PATH

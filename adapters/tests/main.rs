@@ -50,6 +50,8 @@ mod process;
 mod restricted_on_fake;
 #[cfg(feature = "fake")]
 mod rollouts_on_fake;
+#[cfg(feature = "process")]
+mod skip;
 #[cfg(feature = "fake")]
 mod targets_on_fake;
 #[cfg(feature = "fake")]

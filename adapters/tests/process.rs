@@ -548,7 +548,7 @@ async fn state_directory_of_another_user_is_rejected() {
     drop(open().expect("the directory belongs to this user"));
     for path in [state.join("pods"), state.clone()] {
         if std::os::unix::fs::chown(&path, Some(65_534), None).is_err() {
-            return eprintln!("SKIPPED: only root can change the owner of a directory");
+            return crate::skip::skip("only root can change the owner of a directory");
         }
         let error = open()
             .expect_err("the directory belongs to another user")

@@ -9,5 +9,9 @@ pub mod engine;
 pub mod fidelity;
 pub mod manifests;
 pub mod node;
+#[path = "../../adapters/tests/skip.rs"]
+mod skip;
 pub mod stage;
 pub mod usage;
+
+pub use skip::{skip, skip_named};

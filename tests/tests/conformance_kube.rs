@@ -61,9 +61,9 @@ fn main() {
         });
         let too_old = minor.is_some_and(|minor| minor < case.since);
         if too_old {
-            eprintln!(
-                "SKIPPED {variant}::{}: requires Kubernetes 1.{} or later",
-                case.name, case.since
+            evenkeel_tests::skip_named(
+                &format!("{variant}::{}", case.name),
+                &format!("requires Kubernetes 1.{} or later", case.since),
             );
         }
         trial.with_ignored_flag(missing || too_old)

@@ -675,7 +675,7 @@ async fn proxies() {
         .expect("the control plane binaries")
         .join("control-plane");
     if !program.exists() {
-        return eprintln!("SKIPPED proxies: the control plane was not built by build.sh");
+        return evenkeel_tests::skip("the control plane was not built by build.sh");
     }
     for case in cases::table().proxies {
         let mut command = Command::new(&program);
@@ -689,8 +689,8 @@ async fn proxies() {
             .await
             .expect("the program runs");
         if !output.status.success() {
-            return eprintln!(
-                "SKIPPED proxies: the control plane was built without the proxy-of command"
+            return evenkeel_tests::skip(
+                "the control plane was built without the proxy-of command",
             );
         }
         let proxy = String::from_utf8_lossy(&output.stdout).trim().to_owned();

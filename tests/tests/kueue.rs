@@ -72,7 +72,9 @@ async fn assert_lost(
 /// Starts a cluster with Kueue, or returns `None` if Kueue has not been built.
 async fn with_kueue() -> Option<ControlPlane> {
     if !ControlPlane::has_kueue() {
-        eprintln!("SKIPPED kueue: Kueue has not been built");
+        evenkeel_tests::skip(
+            "Kueue is missing: run tests/control-plane/build.sh target/control-plane kueue",
+        );
         return None;
     }
     let builder = ControlPlane::builder().scheduler(true).kwok_nodes(1);

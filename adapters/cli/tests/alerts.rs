@@ -124,8 +124,7 @@ impl Driver {
 /// Runs promtool, and asserts that it succeeds unless it is not installed.
 fn promtool(args: &[&str], file: &Path) {
     let Ok(output) = Command::new("promtool").args(args).arg(file).output() else {
-        eprintln!("skipped because promtool is not installed: promtool {args:?}");
-        return;
+        return crate::skip::skip("promtool is not installed");
     };
     let [out, errors] =
         [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));

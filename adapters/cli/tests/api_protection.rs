@@ -239,11 +239,10 @@ fn executor_token_only_allows_own_reports() {
 
 const NOBODY: u32 = 65534;
 
-/// Switching to another user requires root, so the test is skipped otherwise.
 #[test]
 fn other_user_can_only_read_health_and_metrics() {
     if !rustix::process::geteuid().is_root() {
-        return;
+        return crate::skip::skip("only root can switch to another user");
     }
     let dir = tempfile::tempdir().expect("a directory");
     let run = Run::start(dir.path(), FLEET, &[]);

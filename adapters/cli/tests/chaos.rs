@@ -77,7 +77,7 @@ impl Machine {
         let mounted = mount.stderr(Stdio::null()).status();
         let has_disk = mounted.is_ok_and(|status| status.success());
         if !has_disk {
-            eprintln!("SKIPPED disk-full faults: cannot mount a tmpfs here");
+            crate::skip::skip("the disk-full faults need permission to mount a tmpfs");
         }
         let groups = COMMANDS.iter().enumerate().map(|(index, command)| {
             format!(

@@ -291,8 +291,7 @@ fn alerts_fire_when_they_should() {
         .arg(test)
         .output();
     let Ok(output) = promtool else {
-        eprintln!("skipped because promtool is not installed: alerts_fire_when_they_should");
-        return;
+        return crate::skip::skip("promtool is not installed");
     };
     assert!(
         output.status.success(),

@@ -28,6 +28,8 @@ mod secrets;
 mod server;
 mod service;
 mod serving;
+#[path = "../../tests/skip.rs"]
+mod skip;
 mod spark_pods;
 mod standard_streams;
 mod targets;

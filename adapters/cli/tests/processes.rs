@@ -292,7 +292,7 @@ fn driver_reaps_orphans_as_pid_1() {
         .arg("true")
         .output();
     if !probe.is_ok_and(|output| output.status.success()) {
-        return eprintln!("SKIPPED: cannot create a PID namespace here");
+        return crate::skip::skip("cannot create a PID namespace; run as root");
     }
     let run = run(dir, &["--until-converged"]);
     let mut container = Command::new("unshare");

@@ -31,12 +31,7 @@ fn process(state: &Path, executor: &str) -> String {
 #[test]
 fn a_python_engine_loses_no_call_with_its_executors() {
     if Command::new("python3").arg("--version").output().is_err() {
-        assert!(std::env::var_os("CI").is_none(), "python3 is not installed");
-        eprintln!(
-            "skipped because python3 is not installed: \
-             a_python_engine_loses_no_call_with_its_executors"
-        );
-        return;
+        return crate::skip::skip("python3 is not installed");
     }
     let state = tempfile::tempdir().expect("a directory");
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");

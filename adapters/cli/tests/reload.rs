@@ -258,8 +258,7 @@ print(os.waitpid(program, 0)[1])
 /// not installed.
 fn run_python(script: &str) -> Option<String> {
     if Command::new("python3").arg("--version").output().is_err() {
-        assert!(std::env::var_os("CI").is_none(), "python3 is not installed");
-        eprintln!("skipped because python3 is not installed: terminal hangup tests");
+        crate::skip::skip("python3 is not installed");
         return None;
     }
     let dir = tempfile::tempdir().expect("a directory");

@@ -174,7 +174,7 @@ fn executors_are_adopted_without_a_boot_id() {
     let unit = Unit::new(settings, WORKER);
     let probe = unit.command(&wrapper, &["--version"]).output();
     if !probe.is_ok_and(|output| output.status.success()) {
-        return eprintln!("SKIPPED: cannot mount /proc here");
+        return crate::skip::skip("cannot mount /proc; run as root");
     }
     for run in 1..=3 {
         let args = ["run", "fleet.yaml", "--until-converged", "--format", "json"];

@@ -12,6 +12,14 @@ CHART = Path(__file__).parents[1]
 EVENKEEL = os.environ.get("EVENKEEL_BIN", str(CHART.parents[1] / "target/debug/evenkeel"))
 
 
+def pytest_terminal_summary(terminalreporter):
+    """Reports skipped tests to CI, which fails on those that .ci/expected-skips does not list."""
+    if path := os.environ.get("EVENKEEL_SKIP_LOG"):
+        with open(path, "a") as log:
+            for report in terminalreporter.stats.get("skipped", []):
+                log.write(f"{report.nodeid}: {report.longrepr[2].removeprefix('Skipped: ')}\n")
+
+
 def sh(script, stdin=None):
     result = subprocess.run(["bash", "-euc", script], input=stdin, capture_output=True, text=True)
     assert result.returncode == 0, f"{script}\n{result.stdout}{result.stderr}"

@@ -16,6 +16,14 @@ from dask_evenkeel import EvenkeelCluster
 TIMEOUT = 60.0
 
 
+def pytest_terminal_summary(terminalreporter: Any) -> None:
+    """Reports skipped tests to CI, which fails on those that .ci/expected-skips does not list."""
+    if path := os.environ.get("EVENKEEL_SKIP_LOG"):
+        with open(path, "a") as log:
+            for report in terminalreporter.stats.get("skipped", []):
+                log.write(f"{report.nodeid}: {report.longrepr[2].removeprefix('Skipped: ')}\n")
+
+
 def until(condition: Callable[[], Any], timeout: float = TIMEOUT) -> Any:
     """Polls `condition` until it returns a truthy value, and returns that value."""
     deadline = time.monotonic() + timeout

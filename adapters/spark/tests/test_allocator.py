@@ -12,6 +12,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import skips
 from test_spark import HERE, HOME, JAR, Base, Run
 
 KUBECTL = Path(os.environ.get("KUBEBUILDER_ASSETS", HERE.parents[2] / "target/control-plane"), "kubectl")
@@ -24,7 +25,7 @@ SETTINGS = {
 }
 
 
-class Links(unittest.TestCase):
+class Links(skips.TestCase):
     def test_every_method_that_the_allocator_calls_exists(self):
         result = subprocess.run(["java", "-cp", f"{JAR}:{HOME}/jars/*", HERE / "CheckLinks.java"], capture_output=True, text=True)
         self.assertEqual(result.returncode, 0, result.stdout + result.stderr)

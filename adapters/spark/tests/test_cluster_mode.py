@@ -13,6 +13,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import skips
 from cluster_mode import (
     ALLOCATOR,
     APACHE_RULES,
@@ -65,7 +66,7 @@ def claims_of(pods):
     return [volume["persistentVolumeClaim"]["claimName"] for volume in volumes if "persistentVolumeClaim" in volume]
 
 
-class Case(unittest.TestCase):
+class Case(skips.TestCase):
     def replace_executors(self, app):
         """Kills one executor and evicts the other while both run a task. Returns their pods and those of the replacements."""
         first = app.wait_for_tasks()

@@ -12,6 +12,8 @@ import time
 import unittest
 from pathlib import Path
 
+import skips
+
 HERE = Path(__file__).resolve().parent
 NAMESPACE = "engines"
 EXAMPLES = [
@@ -66,7 +68,7 @@ def submit(example, settings):
     return f"{command} 2> /tmp/log || {{ status=$?; cat /tmp/log; exit $status; }}"
 
 
-class OnANode(unittest.TestCase):
+class OnANode(skips.TestCase):
     @classmethod
     def setUpClass(cls):
         kubectl("create", "namespace", NAMESPACE)

@@ -14,6 +14,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+import skips
 from allocators import HAND_OVER, HERE, HOME, JAR, PYTHON_PATH, base_settings, environment, without_stack_frames
 from api_server import CORE, api_server, wait_until
 from kubeflow_examples import examples
@@ -41,7 +42,7 @@ def with_placeholders(objects, driver_uid):
     return json.loads(text)
 
 
-class SamePods(unittest.TestCase):
+class SamePods(skips.TestCase):
     @classmethod
     def setUpClass(cls):
         from pyspark.java_gateway import launch_gateway

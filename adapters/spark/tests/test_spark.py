@@ -16,6 +16,7 @@ import unittest
 import uuid
 from pathlib import Path
 
+import skips
 from pool import pool
 
 HERE = Path(__file__).parent
@@ -107,7 +108,7 @@ def normalize(out):
     return sorted(re.sub(r"\d+\.\d+(e-?\d+)?", lambda number: f"{float(number[0]):.6g}", line) for line in lines)
 
 
-class Base(unittest.TestCase):
+class Base(skips.TestCase):
     def assert_succeeds(self, run, seconds=400):
         status, out, log = run.finish(seconds)
         self.assertEqual(status, 0, out + log)

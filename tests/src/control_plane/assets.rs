@@ -52,7 +52,7 @@ pub(crate) fn skip(test: &str, missing: &str) -> bool {
         std::env::var(name).is_ok_and(|value| !["", "0", "false"].contains(&value.as_str()))
     });
     assert!(!required, "{test}: {missing}");
-    eprintln!("SKIPPED {test}: {missing}");
+    crate::skip_named(test, missing);
     true
 }
 

@@ -82,7 +82,7 @@ fn should_skip(test: &str) -> bool {
         Some(0) => false,
         Some(MISSING) => skip(test, reason.trim()),
         _ => {
-            eprintln!("SKIPPED {test}: {}", reason.trim());
+            crate::skip_named(test, &reason);
             true
         }
     }

@@ -136,10 +136,7 @@ pub async fn two_containers(env: &mut TestEnv) {
         run.in_a_container()
     };
     let (Some(first), Some(second)) = (run("35s"), run("20s")) else {
-        return eprintln!(
-            "{}: skipped, because this machine cannot create containers",
-            fleet.name
-        );
+        return evenkeel_tests::skip("cannot create containers; run as root");
     };
     let mut first = first.start();
     let at_target = |line: &Line| line.at_target();

@@ -67,12 +67,7 @@ fn faketime() -> Option<PathBuf> {
 /// may be affected.
 pub async fn wall_clock_steps(env: &mut TestEnv) {
     let Some(library) = faketime() else {
-        assert!(
-            std::env::var_os("CI").is_none(),
-            "the package faketime is missing"
-        );
-        eprintln!("SKIPPED wall_clock_steps: the package faketime is missing");
-        return;
+        return evenkeel_tests::skip("the package faketime is not installed");
     };
     let fleet = env.fleet("wall-clock").await;
     let file = fleet.file(TARGET, "delete", config());

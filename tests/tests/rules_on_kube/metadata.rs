@@ -38,7 +38,9 @@ pub async fn labels_replaced(env: &mut TestEnv) {
     let fleet = env.fleet("relabeled").await;
     let policies = format!("/apis/{API}/mutatingadmissionpolicies");
     if env.admin.get(&policies).await.is_err() {
-        return println!("skipped: this version has no MutatingAdmissionPolicy");
+        return evenkeel_tests::skip(
+            "requires Kubernetes 1.36 or later, for MutatingAdmissionPolicy",
+        );
     }
     let patch = r#"[JSONPatch{op: "add", path: "/metadata/labels", value: {"team": "data"}}]"#;
     let rule = json!({"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": COLLECTIONS});

@@ -205,6 +205,9 @@ def run(home: Path, suite: str, filters: Sequence[str], excluded: Sequence[str] 
             tests[test.get("name", "")] = (
                 None if failure is None else ((failure.get("message") or "").strip() or "no failure message").splitlines()[0]
             )
+        elif not filters and (skip_log := os.environ.get("EVENKEEL_SKIP_LOG")):  # with filters, main() fails on a skipped test
+            with open(skip_log, "a") as out:
+                out.write(f"{suite}: Spark skips its test {test.get('name')!r}\n")
     output = log.read_text(errors="replace")
     parts = re.split(r"^===== FINISHED \S+: '(.*)' =====$", output, flags=re.MULTILINE)
     with_fleet = {name for part, name in zip(parts[::2], parts[1::2], strict=False) if "===== ON EVENKEEL =====" in part}
