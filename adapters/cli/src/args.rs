@@ -396,10 +396,23 @@ pub struct RunArgs {
     /// input
     #[arg(long, value_name = "FILE", requires = "listen", value_parser = path_parser())]
     pub token_file: Option<PathBuf>,
-    /// File listing the users allowed to hire pool executors, one `NAME TOKEN LIMIT` per line;
-    /// edits take effect within seconds
+    /// File listing the users allowed to hire pool executors, one `NAME TOKEN [LIMIT]` or
+    /// `serviceaccount:NAMESPACE/NAME [LIMIT]` per line; edits take effect within seconds
     #[arg(long, value_name = "FILE", requires = "token_file", value_parser = path_parser())]
     pub users_file: Option<PathBuf>,
+    /// Audience that the service account tokens of users must have
+    #[arg(long, value_name = "AUDIENCE", requires = "users_file", default_value = "evenkeel", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    pub token_audience: String,
+    /// Serve HTTPS with the certificate chain in this PEM file; renewals take effect within seconds
+    #[arg(long, value_name = "FILE", requires_all = ["listen", "tls_key_file"], value_parser = path_parser())]
+    pub tls_cert_file: Option<PathBuf>,
+    /// PEM file containing the private key for --tls-cert-file
+    #[arg(long, value_name = "FILE", requires = "tls_cert_file", value_parser = path_parser())]
+    pub tls_key_file: Option<PathBuf>,
+    /// PEM file containing the CA that executors trust for the control API; they receive it in
+    /// EVENKEEL_CA_PEM
+    #[arg(long, value_name = "FILE", requires = "listen", value_parser = path_parser())]
+    pub tls_ca_file: Option<PathBuf>,
     /// Kubernetes connection options.
     #[command(flatten)]
     pub kube: KubeArgs,

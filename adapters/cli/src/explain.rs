@@ -134,6 +134,7 @@ fn fetch_status(args: &ExplainArgs) -> Result<(FleetStatus, Api, Option<String>)
     }
     // A name that matches no local fleet may be a host name.
     let host = Api::from_url(name, args.whom.token_file.as_ref());
+    let host = host.and_then(|api| api.trusting(args.whom.ca_file.as_ref()));
     host.and_then(fetch).map_err(|_| not_found)
 }
 

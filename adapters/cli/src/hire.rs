@@ -62,6 +62,10 @@ pub struct Args {
     /// File containing your bearer token for the pool, or - for standard input
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     token_file: Option<PathBuf>,
+    /// PEM file containing the CA to trust for an https:// URL [default: $EVENKEEL_CA_FILE, or the
+    /// system's CAs]
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    ca_file: Option<PathBuf>,
     /// Set an environment variable for the executor; without VALUE, use its current value
     #[arg(long, value_name = "NAME[=VALUE]")]
     env: Vec<String>,
@@ -120,7 +124,7 @@ pub fn hire(args: &Args) -> Result<Exit, CliError> {
 
 impl Args {
     fn api(&self) -> Result<Api, CliError> {
-        Api::resolve(Some(&self.pool), self.token_file.as_ref())
+        Api::resolve(Some(&self.pool), self.token_file.as_ref())?.trusting(self.ca_file.as_ref())
     }
 
     fn env(&self) -> Result<BTreeMap<&str, String>, CliError> {

@@ -176,8 +176,8 @@ fn user_token_works_until_removed_from_users_file() {
     let write = |name, text| fs::write(machine.0.path().join(name), text).expect("written");
     for (name, text) in [
         ("all", "1"),
-        ("ada", "2"),
-        ("users", "ada 2 1"),
+        ("ada", "0123456789abcdef"),
+        ("users", "ada 0123456789abcdef 1"),
         ("warm", POOL),
     ] {
         write(name, text);
@@ -210,7 +210,7 @@ fn user_token_works_until_removed_from_users_file() {
     let (status, out, err) = run_hire();
     assert_eq!((status, &*out), (0, "mine\n"), "{err}");
     until("ada has hired 1-1");
-    write("users", "bob 3");
+    write("users", "bob fedcba9876543210");
     until("reloaded the pool's users");
     let (status, _, err) = run_hire();
     assert_eq!(status, 2);

@@ -2,30 +2,31 @@
 //! token, only local processes of the server's user are allowed, and cross-site browser requests
 //! are rejected. On a Unix socket, file permissions control access.
 
-use super::{Api, ServeError, executor_ref::ExecutorRef, peer::Peer, problem::Problem};
-use crate::{
-    lock::lock,
-    token::{ExecutorTokens, constant_time_eq},
+use super::{
+    Api, ServeError, executor_ref::ExecutorRef, peer::Peer, problem::Problem, slots::Client,
+    users::Users,
 };
+use crate::token::{ExecutorTokens, constant_time_eq};
 use axum::{
     extract::{ConnectInfo, Request, State},
-    http::{HeaderMap, Method, StatusCode, Uri, header},
+    http::{HeaderMap, Method, StatusCode, Uri, header, request::Parts},
     middleware::Next,
-    response::{IntoResponse, Response},
+    response::Response,
 };
 use evenkeel_core::{ExecutorId, Name};
 use std::{
     fmt,
     net::{IpAddr, SocketAddr},
-    sync::{Arc, Mutex},
+    sync::Arc,
 };
 
 #[derive(Debug)]
 pub(super) enum Auth {
-    Token(Tokens),
+    Token(Arc<Tokens>),
     LocalUser,
-    /// A Unix socket: the file system has already checked the client's permissions.
-    UnixSocket,
+    /// A Unix socket: the file system has already checked the client's permissions. A client
+    /// that sends a token anyway gets only that token's permissions.
+    UnixSocket(Option<Arc<Tokens>>),
 }
 
 /// The accepted tokens: the admin token, the executors' tokens, and the tokens of pool users.
@@ -33,38 +34,7 @@ pub(super) struct Tokens {
     fleet: Name,
     admin_token: String,
     executor_tokens: ExecutorTokens,
-    users: Mutex<Vec<PoolUser>>,
-}
-
-/// A user who may hire executors from a pool and kill those executors, but has no other
-/// permissions.
-#[derive(Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct PoolUser {
-    /// The user's name, as shown in the log. Tokens with the same name share their executors and
-    /// count toward the same limit.
-    pub name: Name,
-    /// The user's bearer token.
-    pub token: String,
-    /// Maximum number of executors that the user may hold at a time. `None` means no limit.
-    pub limit: Option<u64>,
-}
-
-impl PoolUser {
-    /// Creates a user without a limit.
-    pub fn new(name: impl Into<Name>, token: impl Into<String>) -> Self {
-        Self {
-            name: name.into(),
-            token: token.into(),
-            limit: None,
-        }
-    }
-}
-
-impl fmt::Debug for PoolUser {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "PoolUser({})", self.name)
-    }
+    pub users: Users,
 }
 
 /// An authenticated pool user.
@@ -100,19 +70,60 @@ const REPORTS: [&str; 7] = [
     "work",
 ];
 
+/// The routes with which an executor of a pool waits to be hired.
+const POOL_ACTIONS: [&str; 2] = ["standby", "confirm"];
+
+/// Returns an error if `executor` belongs to a pool. Such an executor runs a user's code, which
+/// must not influence how the fleet treats it: a failure after an `idle` report would count against
+/// the pool (POOL).
+async fn require_outside_pool(api: &Api, executor: ExecutorId) -> Result<(), Problem> {
+    let (pools, groups) = api.handle.count_pools();
+    if pools == 0 {
+        return Ok(());
+    }
+    if pools < groups {
+        let snapshot = api.handle.snapshot().await?;
+        match snapshot.executor(executor) {
+            Some(known) if api.handle.is_pool(known.group()) => {}
+            None if !snapshot.is_acting() => {
+                let reason =
+                    format!("the group of executor {executor} is not known yet; try again");
+                return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, reason));
+            }
+            _ => return Ok(()),
+        }
+    }
+    let reason = "only the pool reports on its executors; their tokens only allow `standby` and \
+                  `confirm`";
+    Err(Problem::new(StatusCode::FORBIDDEN, reason))
+}
+
 impl Access {
+    /// Returns the client whose connection slots a request uses, or `None` if it uses none.
+    pub(super) fn client(&self) -> Option<Client> {
+        match self {
+            Self::All => Some(Client::Owner),
+            Self::ReadMetrics => None,
+            Self::Report(executor) => Some(Client::Executor(*executor)),
+            Self::Hire(user) => Some(Client::User(user.name.clone())),
+        }
+    }
+
     /// Returns a 403 error unless these permissions allow `request`.
-    fn authorize(&self, api: &Api, request: &Request) -> Result<(), Problem> {
-        let path = Some(request.uri().path()).filter(|_| request.method() == Method::POST);
+    async fn authorize(&self, api: &Api, request: &Parts) -> Result<(), Problem> {
+        let path = Some(request.uri.path()).filter(|_| request.method == Method::POST);
         let executor_route =
             path.and_then(|path| path.strip_prefix("/v1/executors/")?.split_once('/'));
         let (executor_ref, action) = executor_route.unwrap_or_default();
         let reason = match self {
             Self::All | Self::ReadMetrics => return Ok(()),
             Self::Report(executor) => {
-                let is_own = REPORTS.contains(&action) || action == "standby";
-                if is_own && ExecutorRef::refers_to(executor_ref, api, *executor) {
+                let is_own = ExecutorRef::refers_to(executor_ref, api, *executor);
+                if is_own && POOL_ACTIONS.contains(&action) {
                     return Ok(());
+                }
+                if is_own && REPORTS.contains(&action) {
+                    return require_outside_pool(api, *executor).await;
                 }
                 format!(
                     "the token of executor {executor} only allows these reports about that \
@@ -123,7 +134,7 @@ impl Access {
             Self::Hire(User { name, .. }) => {
                 let holds = |id| api.pool.read(|pool| pool.hirer(id) == Some(name));
                 if path == Some("/v1/hires")
-                    || (action == "kill" && executor_ref.parse().is_ok_and(holds))
+                    || (matches!(action, "kill" | "start") && executor_ref.parse().is_ok_and(holds))
                 {
                     return Ok(());
                 }
@@ -149,27 +160,37 @@ impl Tokens {
             fleet: fleet.clone(),
             executor_tokens: ExecutorTokens::new(fleet, &token),
             admin_token: token,
-            users: Mutex::default(),
+            users: Users::default(),
         }
     }
 
-    /// Returns the permissions of the token `given`, or `None` if the token is invalid.
+    /// Returns the permissions of the token `given`, or `None` if the token is invalid or must be
+    /// reviewed.
     fn access_for(&self, given: &[u8]) -> Option<Access> {
-        let is_given = |token: &str| !token.is_empty() && constant_time_eq(given, token.as_bytes());
-        if let Some(user) = lock(&self.users).iter().find(|user| is_given(&user.token)) {
-            // Fleet names cannot contain a colon, so a receipt is never a valid executor token.
-            let scope = format!("{}:{}", self.fleet, user.name);
-            return Some(Access::Hire(User {
-                name: user.name.clone(),
-                limit: user.limit,
-                receipts: ExecutorTokens::new(&scope.into(), &self.admin_token),
-            }));
-        }
-        if is_given(&self.admin_token) {
+        // The admin token comes first, so that listing it for a user cannot lock the owner out.
+        if constant_time_eq(given, self.admin_token.as_bytes()) {
             return Some(Access::All);
         }
-        self.executor_tokens.verify(given).map(Access::Report)
+        let user = self.users.find_by_token(given);
+        let user = user.map(|user| self.access_of_user(user));
+        user.or_else(|| self.executor_tokens.verify(given).map(Access::Report))
     }
+
+    fn access_of_user(&self, (name, limit): (Name, Option<u64>)) -> Access {
+        // Fleet names cannot contain a colon, so a receipt is never a valid executor token.
+        let scope = format!("{}:{name}", self.fleet);
+        Access::Hire(User {
+            name,
+            limit,
+            receipts: ExecutorTokens::new(&scope.into(), &self.admin_token),
+        })
+    }
+}
+
+fn bearer_token(headers: &HeaderMap) -> Option<&[u8]> {
+    let value = headers.get(header::AUTHORIZATION)?.as_bytes();
+    let (scheme, token) = value.split_at_checked(7)?;
+    scheme.eq_ignore_ascii_case(b"Bearer ").then_some(token)
 }
 
 impl Auth {
@@ -185,15 +206,17 @@ impl Auth {
             {
                 Err(ServeError::BadToken)
             }
-            Some(token) => Ok(Self::Token(Tokens::new(token, fleet))),
+            Some(token) => Ok(Self::Token(Arc::new(Tokens::new(token, fleet)))),
             None => Ok(Self::LocalUser),
         }
     }
 
-    /// Replaces the pool users. Has no effect on a server without a token.
-    pub(super) fn set_users(&self, users: Vec<PoolUser>) {
-        if let Self::Token(tokens) = self {
-            *lock(&tokens.users) = users;
+    /// Returns the accepted tokens, if the server has any.
+    pub(super) fn tokens(&self) -> Option<&Arc<Tokens>> {
+        match self {
+            Self::Token(tokens) => Some(tokens),
+            Self::LocalUser => None,
+            Self::UnixSocket(tokens) => tokens.as_ref(),
         }
     }
 
@@ -202,21 +225,40 @@ impl Auth {
         !matches!(self, Self::LocalUser)
     }
 
+    /// Authenticates any client other than a service account.
     fn authenticate(&self, headers: &HeaderMap) -> Result<Access, Problem> {
+        let given = bearer_token(headers);
         let tokens = match self {
             Self::Token(tokens) => tokens,
             Self::LocalUser => return require_local_origin(headers).map(|()| Access::All),
-            Self::UnixSocket => return Ok(Access::All),
+            Self::UnixSocket(Some(tokens)) if given.is_some() => tokens,
+            Self::UnixSocket(_) => return Ok(Access::All),
         };
-        let given = headers.get(header::AUTHORIZATION);
-        let given = given.and_then(|value| value.as_bytes().split_at_checked(7));
-        let given = given.filter(|(scheme, _)| scheme.eq_ignore_ascii_case(b"Bearer "));
-        let access = given.and_then(|(_, given)| tokens.access_for(given));
+        let access = given.and_then(|given| tokens.access_for(given));
         access.ok_or_else(|| {
             let reason = "missing or invalid token: send the header `Authorization: Bearer TOKEN` with \
                  the token that the server was started with";
             Problem::new(StatusCode::UNAUTHORIZED, reason)
         })
+    }
+
+    /// Authenticates the client of `request`, and checks that it may send the request.
+    async fn admit(&self, api: &Api, peer: &Peer, request: &Parts) -> Result<Access, Problem> {
+        let token = self.tokens().zip(bearer_token(&request.headers));
+        let access = match (self.authenticate(&request.headers), token) {
+            (Err(invalid), Some((tokens, given))) => {
+                let users = &tokens.users;
+                let account = users.find_service_account(given, peer.ip(), &api.handle);
+                tokens.access_of_user(account.await?.ok_or(invalid)?)
+            }
+            (result, _) => result?,
+        };
+        access.authorize(api, request).await?;
+        match matches!(self, Self::LocalUser) && peer.is_foreign() {
+            true if request.uri.path() == PUBLIC_PATH => Ok(Access::ReadMetrics),
+            true => Err(Problem::new(StatusCode::FORBIDDEN, FOREIGN_USER_ERROR)),
+            false => Ok(access),
+        }
     }
 }
 
@@ -256,26 +298,30 @@ fn is_local(host: &str) -> bool {
 /// The path that processes of any local user may read when the server has no token.
 const PUBLIC_PATH: &str = "/metrics";
 
+/// Middleware that rejects unauthorized requests, and adds the client's [`Access`] to the others.
 pub(super) async fn guard(
     State((auth, api)): State<(Arc<Auth>, Api)>,
     ConnectInfo(peer): ConnectInfo<Peer>,
-    mut request: Request,
+    request: Request,
     next: Next,
-) -> Response {
-    let authorized = auth.authenticate(request.headers()).and_then(|access| {
-        access.authorize(&api, &request)?;
-        match matches!(*auth, Auth::LocalUser) && peer.is_foreign() {
-            true if request.uri().path() == PUBLIC_PATH => Ok(Access::ReadMetrics),
-            true => Err(Problem::new(StatusCode::FORBIDDEN, FOREIGN_USER_ERROR)),
-            false => Ok(access),
-        }
-    });
-    match authorized {
-        Ok(access) => {
-            request.extensions_mut().insert(access);
-            next.run(request).await
-        }
-        Err(problem) => problem.into_response(),
+) -> Result<Response, Problem> {
+    let (mut head, body) = request.into_parts();
+    let access = auth.admit(&api, &peer, &head).await?;
+    head.extensions.insert(access);
+    Ok(next.run(Request::from_parts(head, body)).await)
+}
+
+/// Middleware that checks a user's request again once its body has arrived, because the user may
+/// have been revoked or limited during a slow upload.
+pub(super) async fn guard_after_upload(
+    state: State<(Arc<Auth>, Api)>,
+    peer: ConnectInfo<Peer>,
+    request: Request,
+    next: Next,
+) -> Result<Response, Problem> {
+    match request.extensions().get::<Access>() {
+        Some(Access::Hire(_)) => guard(state, peer, request, next).await,
+        _ => Ok(next.run(request).await),
     }
 }
 

@@ -16,11 +16,13 @@ use std::{
 };
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
-    time::{Instant, Sleep, sleep},
+    time::{Instant, Sleep, sleep, sleep_until},
 };
 
 /// Time within which a new connection must send its first complete request.
 const FIRST_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+/// Number of bytes that an unauthenticated client may send without completing a request's headers.
+const MAX_UNAUTHENTICATED_BYTES: usize = 64 << 10;
 /// Idle timeout. Notice streams stay open because they get a keep-alive every 15 s.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Number of idle timeouts for which a log stream may be silent or unread. This amounts to 4 hours,
@@ -45,12 +47,16 @@ impl<L: Listener> Listener for LimitedListener<L> {
     type Addr = L::Addr;
 
     async fn accept(&mut self) -> (Self::Io, Self::Addr) {
+        if let Some(deadline) = self.slots.full_until() {
+            sleep_until(deadline).await;
+        }
         // The inner listener retries after accept errors.
         let (stream, address) = self.listener.accept().await;
         let connection = Connection {
             stream,
             idle_timer: Box::pin(sleep(FIRST_REQUEST_TIMEOUT)),
             idle_periods: 0,
+            unauthenticated_bytes: 0,
             long_streams: LongStreams::default(),
             slot: SlotTable::acquire(&self.slots),
         };
@@ -107,6 +113,8 @@ pub(super) struct Connection<S> {
     idle_timer: Pin<Box<Sleep>>,
     /// Number of consecutive idle timeouts.
     idle_periods: u32,
+    /// Number of bytes read since the last response, while the client is unauthenticated.
+    unauthenticated_bytes: usize,
     long_streams: LongStreams,
     slot: Arc<Slot>,
 }
@@ -171,7 +179,14 @@ impl<S: AsyncRead + Unpin> AsyncRead for Connection<S> {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
+        if self.unauthenticated_bytes > MAX_UNAUTHENTICATED_BYTES && !self.slot.is_authenticated() {
+            return Poll::Ready(Err(io::ErrorKind::InvalidData.into()));
+        }
+        let filled = buffer.filled().len();
         if let Poll::Ready(read) = Pin::new(&mut self.stream).poll_read(context, buffer) {
+            if !self.slot.is_authenticated() {
+                self.unauthenticated_bytes += buffer.filled().len() - filled;
+            }
             self.record_activity();
             return Poll::Ready(read);
         }
@@ -186,6 +201,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Connection<S> {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         if let Poll::Ready(written) = Pin::new(&mut self.stream).poll_write(context, bytes) {
+            self.unauthenticated_bytes = 0;
             self.record_activity();
             return Poll::Ready(written);
         }
@@ -193,12 +209,18 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Connection<S> {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let flushed = ready!(Pin::new(&mut self.stream).poll_flush(context));
-        self.long_streams.mark_flushed();
-        Poll::Ready(flushed)
+        // TLS buffers data, so a client that does not read can also stall a flush or a shutdown.
+        if let Poll::Ready(flushed) = Pin::new(&mut self.stream).poll_flush(context) {
+            self.long_streams.mark_flushed();
+            return Poll::Ready(flushed);
+        }
+        self.poll_timeout_error(context).map(Err)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_shutdown(context)
+        match Pin::new(&mut self.stream).poll_shutdown(context) {
+            Poll::Pending => self.poll_timeout_error(context).map(Err),
+            ready => ready,
+        }
     }
 }

@@ -17,7 +17,9 @@ use serde::Deserialize;
 /// Get the fleet's status
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/fleet", responses((status = 200, body = FleetStatus))))]
 pub(super) async fn show(State(api): State<Api>) -> Json<FleetStatus> {
-    Json(api.handle.look().await)
+    let mut status = api.handle.look().await;
+    status.problems.extend(api.problems.list());
+    Json(status)
 }
 
 /// Whether to suspend the fleet.

@@ -55,12 +55,12 @@ pub(super) async fn enforce(
     next: Next,
 ) -> Response {
     let access = request.extensions().get();
-    let by_executor = match access {
-        // A client that may only read metrics must not take a slot from privileged clients.
-        Some(Access::ReadMetrics) => return next.run(request).await,
-        access => matches!(access, Some(Access::Report(_))),
+    // A client that may only read metrics must not take a slot from privileged clients.
+    let Some(client) = access.and_then(Access::client) else {
+        return next.run(request).await;
     };
-    let Some(active) = peer.slot.begin_request(by_executor) else {
+    let by_executor = matches!(access, Some(Access::Report(_)));
+    let Some(active) = peer.slot.begin_request(client) else {
         return busy("too many clients are waiting for responses; try again later").into_response();
     };
     let is_read_only = request.method().is_safe();
@@ -157,14 +157,17 @@ fn chunks(mut bytes: Bytes) -> impl Iterator<Item = Bytes> {
 
 #[cfg(test)]
 mod tests {
-    use super::{super::slots::SlotTable, *};
+    use super::{
+        super::slots::{Client, SlotTable},
+        *,
+    };
 
     #[tokio::test]
     async fn unread_responses_are_bounded() {
         let (limits, slots) = (Limits::default(), Arc::default());
         let respond = |mib: usize| {
             let active = SlotTable::acquire(&slots)
-                .begin_request(false)
+                .begin_request(Client::Owner)
                 .expect("a slot is free");
             limits.limit_response(Response::new(vec![7; mib << 20].into()), active)
         };

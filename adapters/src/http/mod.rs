@@ -19,6 +19,7 @@
 //! }
 //! ```
 
+mod api_problems;
 mod auth;
 mod connections;
 mod dashboard;
@@ -38,6 +39,9 @@ mod pool;
 mod problem;
 mod reports;
 mod slots;
+mod tls;
+mod token_review;
+mod users;
 pub(crate) mod work;
 #[cfg(feature = "operator")]
 pub(crate) mod worker_api;
@@ -47,11 +51,14 @@ pub(crate) mod worker_api;
 #[doc(hidden)]
 pub use document::generated::document as openapi;
 
-pub use auth::PoolUser;
 pub use metrics_port::serve_metrics;
+pub use tls::{Certificate, CertificateError};
+pub use token_review::TokenReviewer;
+pub use users::PoolUser;
 
-use crate::{Event, Handle};
-use auth::Auth;
+use crate::{Event, Handle, lock::lock};
+use api_problems::ApiProblems;
+use auth::{Auth, Tokens};
 use axum::{
     Router,
     extract::{ConnectInfo, DefaultBodyLimit, Request, connect_info::Connected},
@@ -64,7 +71,15 @@ use connections::LimitedListener;
 use notices::NoticeBuffer;
 use peer::Peer;
 use problem::Problem;
-use std::{fmt, future::pending, io, net::SocketAddr, sync::Arc, time::Duration};
+use std::{
+    fmt,
+    future::pending,
+    io,
+    net::SocketAddr,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use tls::TlsListener;
 #[cfg(unix)]
 use tokio::net::UnixListener;
 use tokio::{
@@ -125,8 +140,12 @@ pub enum ServeError {
 #[derive(Debug)]
 pub struct Server {
     api: Api,
-    /// Authentication for the TCP listener, if there is one.
-    auth: Option<Arc<Auth>>,
+    /// The accepted tokens, if the server requires any.
+    tokens: Option<Arc<Tokens>>,
+    /// The certificate for new connections, if the server uses TLS.
+    certificate: Option<Arc<Mutex<Certificate>>>,
+    /// The task that revokes deleted service accounts, if they are accepted.
+    account_checks: JoinSet<()>,
     hires: mpsc::Receiver<String>,
     /// Signals the listener tasks to stop.
     stop: watch::Sender<bool>,
@@ -149,6 +168,7 @@ struct Api {
     trusts_clients: bool,
     page_cache: past::PageCache,
     limits: limits::Limits,
+    problems: Arc<ApiProblems>,
 }
 
 impl fmt::Debug for Api {
@@ -170,10 +190,38 @@ impl Server {
         handle: Handle,
         options: Options,
     ) -> Result<Self, ServeError> {
+        Self::start_tcp(listener, handle, options)
+    }
+
+    /// Like [`start`](Self::start), but serves HTTPS.
+    ///
+    /// # Errors
+    /// Fails in the same cases as `start`.
+    pub fn start_tls(
+        listener: TcpListener,
+        handle: Handle,
+        options: Options,
+        certificate: Certificate,
+    ) -> Result<Self, ServeError> {
+        let certificate = Arc::new(Mutex::new(certificate));
+        let listener = TlsListener {
+            listener,
+            certificate: certificate.clone(),
+        };
+        let mut server = Self::start_tcp(listener, handle, options)?;
+        server.certificate = Some(certificate);
+        Ok(server)
+    }
+
+    fn start_tcp<L>(listener: L, handle: Handle, options: Options) -> Result<Self, ServeError>
+    where
+        L: Listener<Addr = SocketAddr>,
+        Peer: for<'a> Connected<IncomingStream<'a, LimitedListener<L>>>,
+    {
         let address = listener.local_addr()?;
         let auth = Arc::new(Auth::new(options.token, handle.fleet(), address)?);
         let mut server = Self::new(handle, NoticeBuffer::new(false), options.metrics);
-        server.auth = Some(auth.clone());
+        server.tokens = auth.tokens().cloned();
         server.spawn_listener(listener, auth, pending());
         Ok(server)
     }
@@ -189,7 +237,8 @@ impl Server {
         server
     }
 
-    /// Also serves on the Unix socket `listener`, without requiring a token.
+    /// Also serves on the Unix socket `listener`, without requiring a token. A client that sends
+    /// one of the server's tokens gets only that token's permissions.
     #[cfg(unix)]
     pub fn add_local(&mut self, listener: UnixListener) {
         let (keep_open, removed) = oneshot::channel();
@@ -199,7 +248,8 @@ impl Server {
             // Still accept clients that connected just before.
             sleep(SHUTDOWN_GRACE).await;
         };
-        self.spawn_listener(listener, Arc::new(Auth::UnixSocket), removed);
+        let auth = Auth::UnixSocket(self.tokens.clone());
+        self.spawn_listener(listener, Arc::new(auth), removed);
     }
 
     /// Replaces the most recently added Unix socket, for example because its file was deleted.
@@ -213,7 +263,9 @@ impl Server {
     fn new(handle: Handle, notices: NoticeBuffer, metrics: Option<Metrics>) -> Self {
         let (pool, hires) = pool::PoolService::new(handle.clone());
         Self {
-            auth: None,
+            tokens: None,
+            certificate: None,
+            account_checks: JoinSet::new(),
             hires,
             api: Api {
                 handle,
@@ -223,6 +275,7 @@ impl Server {
                 trusts_clients: false,
                 page_cache: past::PageCache::default(),
                 limits: limits::Limits::default(),
+                problems: Arc::default(),
             },
             stop: watch::Sender::new(false),
             tasks: JoinSet::new(),
@@ -271,12 +324,39 @@ impl Server {
         }
     }
 
-    /// Replaces the users who may hire executors from the fleet's pools. Requests in progress are
-    /// not affected. Has no effect on a server without a [token](Options::token).
+    /// Replaces the users who may hire executors from the fleet's pools. A removed user's requests
+    /// end and its executors are killed; a changed limit applies to open requests. Has no effect on
+    /// a server without a [token](Options::token).
     pub fn set_users(&self, users: Vec<PoolUser>) {
-        if let Some(auth) = &self.auth {
-            auth.set_users(users);
+        if let Some(tokens) = &self.tokens {
+            tokens.users.replace(users);
         }
+    }
+
+    /// Accepts tokens for `audience` from the [service accounts](PoolUser::service_account) among
+    /// the users. An account that is deleted counts as a removed user. Has no effect on a server
+    /// without a [token](Options::token).
+    pub fn accept_service_accounts(&mut self, reviewer: Arc<dyn TokenReviewer>, audience: &str) {
+        if let Some(Tokens { users, .. }) = self.tokens.as_deref() {
+            let checks = users.accept_service_accounts(reviewer, audience, self.api.clone());
+            self.account_checks.abort_all();
+            self.account_checks.spawn(checks);
+        }
+    }
+
+    /// Replaces the certificate for new connections. Has no effect on a server without
+    /// [TLS](Self::start_tls).
+    pub fn set_certificate(&self, certificate: Certificate) {
+        if let Some(current) = &self.certificate {
+            *lock(current) = certificate;
+        }
+    }
+
+    /// Shows a problem with the server's configuration, given as its message and its remedy, in the
+    /// fleet's status and metrics. `None` clears the problem of that name.
+    pub fn set_problem(&self, name: &'static str, problem: Option<(&str, &str)>) {
+        let fleet = self.api.handle.fleet();
+        self.api.problems.set(fleet, name, problem);
     }
 
     /// Waits for the next log line that records which user hired which executors.
@@ -336,6 +416,10 @@ fn router(api: Api, auth: Arc<Auth>) -> Router {
         .route("/v1/flight", get(past::download))
         .route("/v1/past", get(past::show))
         .layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
+        .layer(middleware::from_fn_with_state(
+            (auth.clone(), api.clone()),
+            auth::guard_after_upload,
+        ))
         .layer(middleware::from_fn_with_state(api.clone(), limits::enforce))
         .layer(middleware::from_fn_with_state(
             (auth, api.clone()),

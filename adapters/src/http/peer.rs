@@ -6,6 +6,7 @@ use super::{
     connections::{LimitedListener, LongStreams},
     problem::Problem,
     slots::Slot,
+    tls::TlsListener,
 };
 use axum::{extract::connect_info::Connected, http::StatusCode, serve::IncomingStream};
 use std::{
@@ -40,6 +41,18 @@ impl Connected<IncomingStream<'_, LimitedListener<TcpListener>>> for Peer {
     }
 }
 
+impl Connected<IncomingStream<'_, LimitedListener<TlsListener>>> for Peer {
+    fn connect_info(stream: IncomingStream<'_, LimitedListener<TlsListener>>) -> Self {
+        let server = stream.io().stream().local_address;
+        Self {
+            addresses: server.map(|server| (*stream.remote_addr(), server)),
+            long_streams: stream.io().long_streams(),
+            slot: stream.io().slot(),
+            same_user: Arc::default(),
+        }
+    }
+}
+
 #[cfg(unix)]
 impl Connected<IncomingStream<'_, LimitedListener<tokio::net::UnixListener>>> for Peer {
     fn connect_info(stream: IncomingStream<'_, LimitedListener<tokio::net::UnixListener>>) -> Self {
@@ -56,6 +69,11 @@ impl Connected<IncomingStream<'_, LimitedListener<tokio::net::UnixListener>>> fo
 const TABLES: [&str; 2] = ["/proc/self/net/tcp", "/proc/self/net/tcp6"];
 
 impl Peer {
+    /// Returns the client's IP address, for TCP connections.
+    pub(super) fn ip(&self) -> Option<IpAddr> {
+        self.addresses.map(|(client, _)| client.ip())
+    }
+
     /// Returns a 403 error that starts with `reason` unless the client is
     /// [trusted](Self::is_trusted).
     pub(super) fn require_trusted(&self, api: &Api, reason: &str) -> Result<(), Problem> {
@@ -213,6 +231,7 @@ mod tests {
                 trusts_clients,
                 page_cache: PageCache::default(),
                 limits: Limits::default(),
+                problems: Arc::default(),
             };
             let peer = unknown_peer();
             let path = Path("1-1".to_owned());

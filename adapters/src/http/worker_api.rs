@@ -1,7 +1,7 @@
 //! The operator's listener. It serves the work reports of many fleets, each under its own path, and
 //! none of the other routes of the control API, which can start arbitrary pods.
 
-use super::{connections::LimitedListener, peer::Peer, problem::Problem, work};
+use super::{connections::LimitedListener, peer::Peer, problem::Problem, slots::Client, work};
 use crate::{Handle, lock::lock, token::ExecutorTokens};
 use axum::{
     Router,
@@ -124,7 +124,8 @@ async fn report(
     }
     let overloaded = || unavailable("too many reports are in progress; try again later");
     let _permit = endpoint.reports.try_acquire().map_err(|_| overloaded())?;
-    let _active = peer.slot.begin_request(true).ok_or_else(overloaded)?;
+    let active = peer.slot.begin_request(Client::Executor(executor));
+    let _active = active.ok_or_else(overloaded)?;
     lock(&endpoint.reporters).insert(executor);
     Ok(work::respond(&endpoint.handle, executor, uri.query()).await)
 }

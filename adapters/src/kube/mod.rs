@@ -34,6 +34,8 @@ mod owner_repair;
 mod plugin;
 mod pod_events;
 mod proxy;
+#[cfg(feature = "http")]
+mod service_accounts;
 #[cfg(feature = "operator")]
 #[doc(hidden)]
 pub mod shared;

@@ -67,6 +67,7 @@ impl Fleet {
             record_buffer_bytes: 0,
             #[cfg(any(feature = "http", feature = "kube"))]
             tokens: None,
+            api_ca: None,
         }
     }
 }
@@ -86,6 +87,7 @@ pub struct FleetBuilder {
     record_buffer_bytes: usize,
     #[cfg(any(feature = "http", feature = "kube"))]
     tokens: Option<crate::token::ExecutorTokens>,
+    api_ca: Option<watch::Receiver<String>>,
 }
 
 /// Why a fleet could not be started.
@@ -214,6 +216,14 @@ impl FleetBuilder {
     pub fn api_token(mut self, token: &str) -> Self {
         let fleet = &self.desired.requests.fleet;
         self.tokens = Some(crate::token::ExecutorTokens::new(fleet, token));
+        self
+    }
+
+    /// Sets the CA certificates, in PEM format, with which executors verify an `https` [URL](Self::url).
+    /// Each new executor receives the channel's current value in the `EVENKEEL_CA_PEM` environment
+    /// variable.
+    pub fn api_ca(mut self, certificates: watch::Receiver<String>) -> Self {
+        self.api_ca = Some(certificates);
         self
     }
 
@@ -400,6 +410,7 @@ impl FleetBuilder {
             },
             #[cfg(any(feature = "http", feature = "kube"))]
             tokens: self.tokens,
+            api_ca: self.api_ca,
             numbers,
             owner_state: OwnerState::default(),
             replacements: Replacements::default(),

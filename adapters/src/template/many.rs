@@ -94,6 +94,18 @@ impl Templates {
         Self::default()
     }
 
+    /// Returns whether any template runs its pods as the service account `name`.
+    #[cfg(feature = "http")]
+    pub(crate) fn use_service_account(&self, name: &str) -> bool {
+        self.all.values().any(|template| {
+            let template = template.of(ExecutorId::new(1, 1));
+            let spec = &template.value()["spec"];
+            let field = |key: &str| spec[key].as_str().filter(|name| !name.is_empty());
+            let account = field("serviceAccountName").or_else(|| field("serviceAccount"));
+            account.unwrap_or("default") == name
+        })
+    }
+
     /// Sets the group's newest template, and returns its hash.
     pub fn insert(&mut self, group: impl Into<Group>, template: impl Into<Template>) -> u64 {
         let group = group.into();

@@ -2,7 +2,11 @@
 //! URL elsewhere.
 
 use crate::{
-    client::{local, token::read_token},
+    client::{
+        local,
+        tls::{self, TlsError, Trust},
+        token::Token,
+    },
     exit::{CliError, Exit},
 };
 use http::{HeaderMap, Method, Request, Response, Uri, header};
@@ -37,7 +41,8 @@ type BoxError = Box<dyn Error + Send + Sync>;
 /// A client for one control API.
 pub struct Api {
     endpoint: Endpoint,
-    token: Option<String>,
+    token: Option<Token>,
+    trust: Trust,
     runtime: Option<Runtime>,
 }
 
@@ -58,6 +63,15 @@ pub struct ApiError {
     pub code: Option<u16>,
     exit: Exit,
     message: String,
+    is_permanent: bool,
+}
+
+impl ApiError {
+    /// Returns whether the client or the server is misconfigured for TLS, so that repeating the
+    /// request would not help.
+    pub fn is_permanent(&self) -> bool {
+        self.is_permanent
+    }
 }
 
 impl From<ApiError> for CliError {
@@ -72,7 +86,7 @@ impl Api {
     pub fn resolve(fleet: Option<&str>, token_file: Option<&PathBuf>) -> Result<Self, CliError> {
         match fleet.filter(|fleet| !local::is_name(fleet)) {
             Some(url) => Self::from_url(url, token_file),
-            None => Self::from_socket(&local::find(fleet)?),
+            None => Self::new(Endpoint::Socket(local::find(fleet)?), token_file),
         }
     }
 
@@ -83,8 +97,19 @@ impl Api {
             true => url.to_owned(),
             false => format!("http://{url}"),
         };
-        let token = token_file.map(|file| read_token(file)).transpose()?;
-        Self::new(Endpoint::Url(url), token)
+        Self::new(Endpoint::Url(url), token_file)
+    }
+
+    /// Trusts only the CAs in `ca_file`, if it is given.
+    pub fn trusting(mut self, ca_file: Option<&PathBuf>) -> Result<Self, CliError> {
+        if let (Some(file), Endpoint::Url(url)) = (ca_file, &self.endpoint) {
+            // Fail before a token is sent unencrypted by mistake.
+            if !url.starts_with("https://") {
+                return Err(format!("{url}: --ca-file requires an https:// URL").into());
+            }
+            self.trust = Trust::file(file)?;
+        }
+        Ok(self)
     }
 
     /// Returns a client for a Unix socket.
@@ -92,12 +117,14 @@ impl Api {
         Self::new(Endpoint::Socket(socket.to_owned()), None)
     }
 
-    fn new(endpoint: Endpoint, token: Option<String>) -> Result<Self, CliError> {
+    fn new(endpoint: Endpoint, token_file: Option<&PathBuf>) -> Result<Self, CliError> {
+        let token = token_file.map(|file| Token::read(file)).transpose()?;
         let runtime = runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| CliError(Exit::Unreachable, error.to_string()))?;
         Ok(Self {
             endpoint,
             token,
+            trust: Trust::default(),
             runtime: Some(runtime),
         })
     }
@@ -193,7 +220,15 @@ impl Api {
 
     async fn connect(&self) -> Result<Box<dyn Stream>, BoxError> {
         Ok(match &self.endpoint {
-            Endpoint::Url(url) => Box::new(TcpStream::connect(address(&url.parse()?)?).await?),
+            Endpoint::Url(url) => {
+                let url: Uri = url.parse()?;
+                let (host, port) = host_and_port(&url)?;
+                let stream = TcpStream::connect(format!("{host}:{port}")).await?;
+                match url.scheme_str() {
+                    Some("https") => Box::new(tls::connect(stream, host, &self.trust).await?),
+                    _ => Box::new(stream),
+                }
+            }
             Endpoint::Socket(path) => Box::new(UnixStream::connect(path).await?),
         })
     }
@@ -206,7 +241,7 @@ impl Api {
     ) -> Result<Response<Incoming>, BoxError> {
         let mut request = Request::builder().method(method);
         if let Some(token) = &self.token {
-            request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
+            request = request.header(header::AUTHORIZATION, format!("Bearer {}", token.current()));
         }
         if body.is_some() {
             request = request.header(header::CONTENT_TYPE, "application/json");
@@ -228,6 +263,12 @@ impl Api {
     }
 
     fn transport_error(&self, error: &BoxError) -> ApiError {
+        if let Some(TlsError(reason)) = error.downcast_ref() {
+            return ApiError {
+                is_permanent: true,
+                ..self.unreachable_error(reason)
+            };
+        }
         // Report the root cause, such as "connection refused", which says more than its wrappers.
         let mut root_cause: &dyn Error = &**error;
         while let Some(source) = root_cause.source() {
@@ -246,6 +287,7 @@ impl Api {
             code: None,
             exit: Exit::Unreachable,
             message: format!("{}: {message}", self.name()),
+            is_permanent: false,
         }
     }
 
@@ -262,6 +304,9 @@ impl Api {
         let url = self.name();
         let problem: Value = serde_json::from_slice(body).unwrap_or_default();
         let message = match (code, problem["detail"].as_str()) {
+            (401, Some(detail)) if detail.contains("service account") => {
+                format!("{url} rejected the token: {detail}")
+            }
             (401, _) if self.token.is_some() => format!("{url} rejected the token"),
             (401, _) => format!("{url} requires a token; pass it with --token-file"),
             (_, Some(detail)) => detail.to_owned(),
@@ -274,6 +319,7 @@ impl Api {
                 _ => Exit::Usage,
             },
             message,
+            is_permanent: false,
         }
     }
 }
@@ -326,11 +372,12 @@ async fn read_body(body: Incoming) -> Result<Bytes, BoxError> {
         .to_bytes())
 }
 
-/// Returns the `host:port` to connect to.
-fn address(url: &Uri) -> Result<String, BoxError> {
-    if url.scheme_str() != Some("http") {
-        return Err("the control API only supports plain HTTP; use http://".into());
-    }
+fn host_and_port(url: &Uri) -> Result<(&str, u16), BoxError> {
+    let default_port = match url.scheme_str() {
+        Some("http") => 80,
+        Some("https") => 443,
+        _ => return Err("the URL must start with http:// or https://".into()),
+    };
     let host = url.host().ok_or("the URL has no host")?;
-    Ok(format!("{host}:{}", url.port_u16().unwrap_or(80)))
+    Ok((host, url.port_u16().unwrap_or(default_port)))
 }

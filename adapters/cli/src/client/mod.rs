@@ -5,4 +5,5 @@ pub mod leftovers;
 pub mod local;
 pub mod resource;
 pub mod responses;
+pub mod tls;
 pub mod token;

@@ -1,7 +1,10 @@
 //! Reads the control API's bearer token from a file.
 
 use crate::{exit::CliError, print, stdio};
-use std::{os::unix::fs::PermissionsExt, path::Path};
+use std::{
+    os::unix::fs::PermissionsExt,
+    path::{Path, PathBuf},
+};
 
 /// Returns whether other users on this machine can read the file. Always false in a pod, which has
 /// no other users.
@@ -30,12 +33,41 @@ pub fn read_secret(file: &Path) -> Result<String, CliError> {
 
 /// Reads the bearer token from the first line of a file.
 pub fn read_token(file: &Path) -> Result<String, CliError> {
-    match read_secret(file)?.lines().next().unwrap_or_default().trim() {
+    match first_line(&read_secret(file)?) {
         "" => Err(format!(
             "{}: the first line does not contain a token",
             stdio::input_name(file)
         )
         .into()),
         token => Ok(token.to_owned()),
+    }
+}
+
+fn first_line(text: &str) -> &str {
+    text.lines().next().unwrap_or_default().trim()
+}
+
+/// A client's token. Its file is read again for each request, because Kubernetes replaces service
+/// account tokens before they expire.
+pub struct Token {
+    file: PathBuf,
+    initial: String,
+}
+
+impl Token {
+    pub fn read(file: &Path) -> Result<Self, CliError> {
+        let (file, initial) = (file.to_owned(), read_token(file)?);
+        Ok(Self { file, initial })
+    }
+
+    /// Returns the token that the file has now, or the initial one if it has none.
+    pub fn current(&self) -> String {
+        // A pipe can be read only once.
+        let text = self.file.is_file().then(|| stdio::read_text(&self.file));
+        let text = text.and_then(Result::ok).unwrap_or_default();
+        match first_line(&text) {
+            "" => self.initial.clone(),
+            token => token.to_owned(),
+        }
     }
 }

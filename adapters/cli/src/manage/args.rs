@@ -170,6 +170,10 @@ pub struct FleetSelector {
     /// File containing the bearer token for the control API, or - for standard input
     #[arg(long, value_name = "FILE", value_parser = path_parser())]
     pub token_file: Option<PathBuf>,
+    /// PEM file containing the CA to trust for an https:// URL [default: $EVENKEEL_CA_FILE, or the
+    /// system's CAs]
+    #[arg(long, value_name = "FILE", value_parser = path_parser())]
+    pub ca_file: Option<PathBuf>,
 }
 
 /// Output format of `evenkeel status` and `evenkeel stop`.

@@ -74,7 +74,8 @@ fn warn_if_inactive(fleet: &FleetStatus) -> bool {
 impl FleetSelector {
     /// Returns a client for the control API of the selected fleet.
     pub fn api(&self) -> Result<Api, CliError> {
-        Api::resolve(self.fleet.as_deref(), self.token_file.as_ref())
+        Api::resolve(self.fleet.as_deref(), self.token_file.as_ref())?
+            .trusting(self.ca_file.as_ref())
     }
 
     /// Returns a client for the run that holds the lease, and the fleet's status. A standby run

@@ -1,9 +1,12 @@
 //! `evenkeel run`: starts a fleet from a fleet file.
 
+pub mod access;
 pub mod bind;
+mod certificate;
 pub mod lifecycle;
 pub mod metrics;
 pub mod owner;
+mod polled;
 mod probe;
 pub mod running_fleet;
 pub mod serve;
@@ -11,7 +14,7 @@ mod service;
 pub mod socket;
 pub mod stop;
 pub mod tally;
-pub mod users;
+mod users;
 
 use crate::{
     args::{Format, RunArgs},
@@ -122,6 +125,9 @@ fn check_stdin_is_used_once(args: &RunArgs) -> Result<(), String> {
         ("the fleet file", stdio::is_dash(&args.file)),
         ("--token-file", is_stdin(&args.token_file)),
         ("--users-file", is_stdin(&args.users_file)),
+        ("--tls-cert-file", is_stdin(&args.tls_cert_file)),
+        ("--tls-key-file", is_stdin(&args.tls_key_file)),
+        ("--tls-ca-file", is_stdin(&args.tls_ca_file)),
         ("--with-parent", args.with_parent),
     ];
     let mut uses = uses.into_iter().filter(|(_, is_used)| *is_used);
@@ -371,6 +377,9 @@ async fn run_file(
         if let Some(token) = listener.as_ref().and_then(serve::ApiListener::token) {
             builder = builder.api_token(token);
         }
+        if let Some(certificates) = listener.as_ref().and_then(serve::ApiListener::ca) {
+            builder = builder.api_ca(certificates);
+        }
     }
     let running = builder
         .config(file.config)
@@ -381,8 +390,9 @@ async fn run_file(
         .record_in_memory(record_bytes)
         .start(backend.cluster)
         .map_err(|error| error.to_string())?;
-    let server = listener.map(|listener| listener.serve(running.handle.clone()));
-    let (server, users) = server.transpose()?.unzip();
+    let server =
+        listener.map(|listener| listener.serve(running.handle.clone(), backend.kube.clone()));
+    let (server, access) = server.transpose()?.unzip();
     let reporter = backend
         .kube
         .filter(|_| keys.events)
@@ -392,7 +402,7 @@ async fn run_file(
         stop::on_keys(stop.clone());
     }
     let reloader = Reloader::watch(args, source, version, reload_requests);
-    let mut fleet = RunningFleet::new(running, server, users.flatten(), socket, reporter, reloader);
+    let mut fleet = RunningFleet::new(running, server, access, socket, reporter, reloader);
     let exit = lifecycle::run(&options, &mut fleet, &mut *view, &mut stops).await;
     fleet.close().await;
     // Close the live view first, so that later messages stay on the terminal.

@@ -6,7 +6,7 @@ use crate::{
         watch::Observation,
         {Edit, Reloader},
     },
-    run::{socket::ControlSocket, users::UsersFile},
+    run::{access::AccessFiles, socket::ControlSocket},
 };
 use async_trait::async_trait;
 pub use evenkeel::Event;
@@ -80,8 +80,8 @@ pub struct RunningFleet {
     running: Running,
     /// The control API server, which forwards events to its clients.
     server: Option<Server>,
-    /// The file of users that may hire from the fleet's pools.
-    users: Option<UsersFile>,
+    /// The files with the control API's users and certificate.
+    access: Option<AccessFiles>,
     /// The Unix socket through which local commands reach the fleet.
     socket: ControlSocket,
     /// Reports the fleet's problems as Kubernetes Events.
@@ -97,7 +97,7 @@ impl RunningFleet {
     pub fn new(
         running: Running,
         server: Option<Server>,
-        users: Option<UsersFile>,
+        access: Option<AccessFiles>,
         mut socket: ControlSocket,
         reporter: Option<Reporter>,
         reloader: Reloader,
@@ -105,7 +105,7 @@ impl RunningFleet {
         let listener = socket.take_listener();
         let mut fleet = Self {
             server,
-            users,
+            access,
             socket,
             reporter,
             reloader,
@@ -173,17 +173,14 @@ impl FleetControl for RunningFleet {
                 Some(hired) = async { self.server.as_mut()?.next_hire().await } => {
                     return Update::Note(hired);
                 }
-                Some(users) = async { Some(self.users.as_mut()?.changed().await) } => match users {
-                    Ok(users) => {
-                        let message = format!("reloaded the pool's users: {}", users.len());
-                        self.server.iter().for_each(|server| server.set_users(users.clone()));
-                        return Update::Note(message);
+                Some(()) = async { self.access.as_mut()?.changed().await } => {
+                    let access = self.access.as_mut().zip(self.server.as_ref());
+                    match access.and_then(|(access, server)| access.apply(server)) {
+                        Some(Ok(message)) => return Update::Note(message),
+                        Some(Err(reason)) => return self.publish(Event::Trouble(reason.into())),
+                        None => {}
                     }
-                    Err(reason) => {
-                        let reason = format!("{reason}; keeping the previous users");
-                        return self.publish(Event::Trouble(reason.into()));
-                    }
-                },
+                }
                 rebound = self.socket.next_rebind() => {
                     if let Some(listener) = rebound.listener {
                         self.serve(listener);

@@ -5,19 +5,21 @@ use crate::{
     client::token::read_token,
     exit::CliError,
     print,
-    run::{bind, metrics::Metrics, users::UsersFile},
+    run::{access::AccessFiles, bind, metrics::Metrics},
 };
 use evenkeel::{
     Handle,
     file::{ClusterKind, FleetFile},
-    http::{Options, PoolUser, Server, serve_metrics},
+    http::{Certificate, Options, Server, serve_metrics},
+    kube::KubeCluster,
 };
+use http::Uri;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::{
     net::{Ipv4Addr, SocketAddr},
     sync::Arc,
 };
-use tokio::net::TcpListener;
+use tokio::{net::TcpListener, sync::watch};
 
 /// The open-file limit that the driver of a pool requests. It is capped because child processes
 /// inherit it, and some programs iterate over every possible descriptor.
@@ -29,7 +31,10 @@ pub struct ApiListener {
     listener: TcpListener,
     options: Options,
     advertised: Option<String>,
-    users: Option<(UsersFile, Vec<PoolUser>)>,
+    /// The initial certificate, if the API uses TLS.
+    certificate: Option<Certificate>,
+    access: AccessFiles,
+    audience: Option<String>,
 }
 
 impl ApiListener {
@@ -52,25 +57,53 @@ impl ApiListener {
         let listener = bind::listen(addr).map_err(|reason| listen_error(&reason))?;
         let metrics = Metrics::global();
         let metrics = Arc::new(move || metrics.render());
-        Ok(Some(Self {
+        let is_kube = file.cluster == ClusterKind::Kube;
+        let (access, certificate) = AccessFiles::read(args, token.as_deref(), is_kube)?;
+        let listener = Self {
             listener,
             options: Options {
                 token,
                 metrics: Some(metrics),
             },
             advertised: args.advertise.clone(),
-            users: args
+            certificate,
+            access,
+            audience: args
                 .users_file
-                .as_deref()
-                .map(UsersFile::read)
-                .transpose()?,
-        }))
+                .as_ref()
+                .map(|_| args.token_audience.clone()),
+        };
+        if let Some(url) = listener.url_for_executors(is_kube) {
+            listener.check_tls_url(&url);
+        }
+        Ok(Some(listener))
+    }
+
+    /// Warns if executors would fail to connect to `url` with the API's certificate. These are not
+    /// errors, because the URL may lead to a proxy.
+    fn check_tls_url(&self, url: &str) {
+        let (Some(certificate), Ok(uri)) = (&self.certificate, url.parse::<Uri>()) else {
+            return;
+        };
+        let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
+        if uri.scheme_str() != Some("https") {
+            print::warning(&format!(
+                "executors connect to {url}, but the control API serves HTTPS; use https:// in \
+                 --advertise"
+            ));
+        } else if !certificate.covers(host) {
+            print::warning(&format!(
+                "executors connect to {url}, but the certificate is not valid for {host}; add that \
+                 name to the certificate, or set --advertise"
+            ));
+        }
     }
 
     /// Returns the URL of the control API as seen from this machine.
     pub fn url(&self) -> Option<String> {
         let addr = self.listener.local_addr().ok()?;
-        Some(format!("http://{addr}"))
+        let scheme = self.certificate.as_ref().map_or("http", |_| "https");
+        Some(format!("{scheme}://{addr}"))
     }
 
     /// Returns the URL at which executors reach the control API, or `None` if it is unknown or
@@ -88,13 +121,31 @@ impl ApiListener {
         self.options.token.as_deref()
     }
 
-    /// Starts serving the fleet. Returns the server and the users file, if there is one.
-    pub fn serve(self, handle: Handle) -> Result<(Server, Option<UsersFile>), CliError> {
-        let server = Server::start(self.listener, handle, self.options);
-        let server = server.map_err(|error| error.to_string())?;
-        let (file, users) = self.users.unzip();
-        server.set_users(users.unwrap_or_default());
-        Ok((server, file))
+    /// Returns the CA certificates that executors trust, if they are configured.
+    pub fn ca(&self) -> Option<watch::Receiver<String>> {
+        self.access.ca()
+    }
+
+    /// Starts serving the fleet. `cluster` verifies service account tokens. Returns the server and
+    /// the files that configure access to it.
+    pub fn serve(
+        self,
+        handle: Handle,
+        cluster: Option<Arc<KubeCluster>>,
+    ) -> Result<(Server, AccessFiles), CliError> {
+        let listener = self.listener;
+        let server = match self.certificate {
+            Some(certificate) => Server::start_tls(listener, handle, self.options, certificate),
+            None => Server::start(listener, handle, self.options),
+        };
+        let mut server = server.map_err(|error| error.to_string())?;
+        if let Some((cluster, audience)) = cluster.zip(self.audience) {
+            server.accept_service_accounts(cluster, &audience);
+        }
+        if let Some(Err(reason)) = self.access.apply_users(&server) {
+            print::warning(&reason);
+        }
+        Ok((server, self.access))
     }
 }
 

@@ -1,121 +1,158 @@
-//! `--users-file`: the users that may hire executors from a pool.
+//! Parses `--users-file`: the users that may hire executors from a pool.
 
-use crate::{client::token::read_secret, exit::CliError, stdio};
 use evenkeel::http::PoolUser;
-use std::{
-    path::{Path, PathBuf},
-    time::Duration,
-};
-use tokio::time::{Interval, MissedTickBehavior, interval};
 
-/// Interval between reads of the file.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Minimum length of a token. It keeps a misplaced word or limit from becoming a valid token.
+const MIN_TOKEN_LENGTH: usize = 16;
+/// The prefix of a line that names service accounts instead of a user and a token.
+const ACCOUNT_PREFIX: &str = "serviceaccount:";
 
-/// A users file that is polled for changes.
-pub struct UsersFile {
-    path: PathBuf,
-    text: String,
-    /// The content at the last poll. A change only applies once two polls agree, because the file
-    /// may be partially written.
-    last_polled: String,
-    polls: Interval,
+/// What the lines are checked against.
+pub struct Context {
+    /// The control API's own token.
+    pub api_token: String,
+    /// Whether the fleet runs on Kubernetes, which verifies service account tokens.
+    pub is_kube: bool,
 }
 
-impl UsersFile {
-    /// Reads the file. Returns a watcher for it and the users that it lists.
-    pub fn read(path: &Path) -> Result<(Self, Vec<PoolUser>), CliError> {
-        let text = read_secret(path)?;
-        let users = parse(path, &text)?;
-        let mut polls = interval(POLL_INTERVAL);
-        polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let (path, last_polled) = (path.to_owned(), text.clone());
-        let file = Self {
-            path,
-            text,
-            last_polled,
-            polls,
-        };
-        Ok((file, users))
-    }
-
-    /// Waits until the content changes, then parses it. A missing file is ignored.
-    /// Cancellation-safe.
-    pub async fn changed(&mut self) -> Result<Vec<PoolUser>, String> {
-        loop {
-            self.polls.tick().await;
-            let Ok(text) = stdio::read_text(&self.path) else {
-                continue;
-            };
-            if std::mem::replace(&mut self.last_polled, text.clone()) == text && text != self.text {
-                self.text = text;
-                return parse(&self.path, &self.text);
+/// Returns the users of the valid lines, and an error for each other line. Errors never quote the
+/// line, because any field could be a misplaced token.
+pub fn parse(text: &str, context: &Context) -> (Vec<PoolUser>, Vec<String>) {
+    let (mut users, mut errors) = (Vec::new(), Vec::new());
+    for (line, number) in text.lines().zip(1..) {
+        let fields = line.split_whitespace();
+        let fields: Vec<&str> = fields.take_while(|field| !field.starts_with('#')).collect();
+        if let [first, rest @ ..] = &fields[..] {
+            match parse_line(first, rest, &users, context) {
+                Ok(user) => users.push(user),
+                Err(reason) => errors.push(format!("line {number}: {reason}")),
             }
         }
     }
+    (users, errors)
 }
 
-/// Parses lines of the form `NAME TOKEN [LIMIT]`. Errors never quote the line, because any field
-/// could be a misplaced token.
-fn parse(path: &Path, text: &str) -> Result<Vec<PoolUser>, String> {
-    let mut users: Vec<PoolUser> = Vec::new();
-    for (line, number) in text.lines().zip(1..) {
-        let line_error = |reason: &str| format!("{}:{number}: {reason}", stdio::input_name(path));
-        let fields = line.split_whitespace();
-        let fields: Vec<&str> = fields.take_while(|field| !field.starts_with('#')).collect();
-        let (name, token, limit) = match fields[..] {
-            [] => continue,
-            [name, token] => (name, token, None),
-            [name, token, limit] => (name, token, Some(limit.trim_matches(['"', '\'']))),
-            _ => return Err(line_error("expected NAME TOKEN [LIMIT]")),
-        };
-        let limit = limit.map(str::parse::<u64>).transpose().ok();
-        let Some(limit) = limit.filter(|limit| *limit != Some(0)) else {
-            return Err(line_error("the limit must be a whole number of at least 1"));
-        };
-        if !token.bytes().all(|byte| byte.is_ascii_graphic()) {
-            return Err(line_error(
-                "the token must only contain visible ASCII characters",
-            ));
+fn parse_line(
+    first: &str,
+    rest: &[&str],
+    earlier: &[PoolUser],
+    context: &Context,
+) -> Result<PoolUser, &'static str> {
+    const SYNTAX: &str = "expected NAME TOKEN [LIMIT] or serviceaccount:NAMESPACE/NAME [LIMIT]";
+    let (mut user, rest) = match (first.strip_prefix(ACCOUNT_PREFIX), rest) {
+        (Some(account), rest) => (parse_account(account, earlier, context)?, rest),
+        (None, [token, rest @ ..]) if !first.contains(ACCOUNT_PREFIX) => {
+            check_token(token, earlier, context)?;
+            (PoolUser::new(first, *token), rest)
         }
-        if users.iter().any(|user| user.token == token) {
-            return Err(line_error("an earlier line has the same token"));
-        }
-        let mut user = PoolUser::new(name, token);
-        user.limit = limit;
-        users.push(user);
+        (None, _) => return Err(SYNTAX),
+    };
+    user.limit = match rest {
+        [] => None,
+        [limit] => match limit.trim_matches(['"', '\'']).parse() {
+            Ok(limit @ 1..) => Some(limit),
+            _ => return Err("the limit must be a whole number of at least 1"),
+        },
+        _ => return Err(SYNTAX),
+    };
+    Ok(user)
+}
+
+fn check_token(token: &str, earlier: &[PoolUser], context: &Context) -> Result<(), &'static str> {
+    if !token.bytes().all(|byte| byte.is_ascii_graphic()) {
+        Err("the token must only contain visible ASCII characters")
+    } else if token == context.api_token {
+        Err("the token is the control API's own token")
+    } else if token.len() < MIN_TOKEN_LENGTH {
+        Err("the token must have at least 16 characters")
+    } else if earlier.iter().any(|user| user.token == token) {
+        Err("an earlier line has the same token")
+    } else {
+        Ok(())
     }
-    Ok(users)
+}
+
+fn parse_account(
+    account: &str,
+    earlier: &[PoolUser],
+    context: &Context,
+) -> Result<PoolUser, &'static str> {
+    let is_name = |text: &str| {
+        let is_allowed = |c: char| matches!(c, 'a'..='z' | '0'..='9' | '-' | '.');
+        !text.is_empty() && text.chars().all(is_allowed)
+    };
+    let (namespace, name) = account
+        .split_once('/')
+        .filter(|(namespace, name)| is_name(namespace) && (*name == "*" || is_name(name)))
+        .ok_or("expected serviceaccount:NAMESPACE/NAME or serviceaccount:NAMESPACE/*")?;
+    let is_same = |user: &PoolUser| user.token.is_empty() && &*user.name == account;
+    if !context.is_kube {
+        Err("service accounts require `cluster: kube`")
+    } else if earlier.iter().any(is_same) {
+        Err("an earlier line has the same service account")
+    } else {
+        Ok(PoolUser::service_account(namespace, name))
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn read(text: &str, is_kube: bool) -> (Vec<PoolUser>, Vec<String>) {
+        let api_token = "canary-of-the-owner".to_owned();
+        parse(text, &Context { api_token, is_kube })
+    }
+
     #[test]
-    fn lines_are_parsed_and_errors_never_quote_them() {
-        let read = |text: &str| parse(Path::new("users"), text);
-        let users =
-            read("# all\n\n ada\tcanary1 '8' # first\r\nbob canary#2\n").expect("valid file");
+    fn valid_lines_are_parsed() {
+        let text = "# all\n\n ada\tcanary-0123456789 '8' # first\r\nbob canary#0123456789\n\
+                    serviceaccount:team/* 2\nserviceaccount:team/ci\n";
+        let (users, errors) = read(text, true);
+        assert_eq!(errors, [""; 0]);
         let users: Vec<_> = users
             .iter()
             .map(|user| (&*user.name, &*user.token, user.limit))
             .collect();
-        assert_eq!(
-            users,
-            [("ada", "canary1", Some(8)), ("bob", "canary#2", None)]
-        );
-        for (text, reason) in [
-            ("canary", "users:1: expected NAME TOKEN"),
-            ("ada 8 canary", "users:1: the limit must be"),
-            ("ada canary 0", "users:1: the limit must be"),
-            ("ada canaryü", "users:1: the token must"),
-            ("ada canary\nbob canary", "users:2: an earlier line"),
+        let expected = [
+            ("ada", "canary-0123456789", Some(8)),
+            ("bob", "canary#0123456789", None),
+            ("team/*", "", Some(2)),
+            ("team/ci", "", None),
+        ];
+        assert_eq!(users, expected);
+    }
+
+    #[test]
+    fn invalid_line_is_skipped_and_never_quoted() {
+        for (line, reason) in [
+            ("canary", "expected NAME TOKEN"),
+            ("bob 8", "at least 16 characters"),
+            ("name canary", "at least 16 characters"),
+            ("bob 8 canary-9876543210", "at least 16 characters"),
+            ("bob canary-9876543210 0", "the limit must be"),
+            ("bob canary-9876543210 1 2", "expected NAME TOKEN"),
+            ("bob canary-9876543210ü", "visible ASCII"),
+            ("bob canary-0123456789", "same token"),
+            ("bob canary-of-the-owner", "API's own token"),
+            ("serviceaccount:canary", "expected serviceaccount:"),
+            ("serviceaccount:*/*", "expected serviceaccount:"),
+            ("serviceaccount:team/", "expected serviceaccount:"),
+            ("serviceaccount:team/bob canary", "the limit must be"),
+            ("serviceaccount:team/ci 4", "same service account"),
+            ("system:serviceaccount:team:bob 4", "expected NAME TOKEN"),
         ] {
-            let error = read(text).expect_err("invalid file");
+            let text = format!("ada canary-0123456789\nserviceaccount:team/ci\n{line}\n");
+            let (users, errors) = read(&text, true);
+            assert_eq!((users.len(), errors.len()), (2, 1), "{line}");
+            let error = &errors[0];
+            assert!(error.starts_with("line 3: "), "{error}");
             assert!(
-                error.starts_with(reason) && !error.contains("canary"),
+                error.contains(reason) && !error.contains("canary"),
                 "{error}"
             );
         }
+        let (_, errors) = read("serviceaccount:team/ci", false);
+        assert!(errors[0].contains("cluster: kube"), "{errors:?}");
     }
 }

@@ -206,6 +206,22 @@ impl Handle {
         lock(&self.desired).requests.config.group(group).pool
     }
 
+    /// Returns the number of groups that are pools, and the number of all groups.
+    #[cfg(feature = "http")]
+    pub(crate) fn count_pools(&self) -> (usize, usize) {
+        let desired = lock(&self.desired);
+        let is_pool = |group: &&Group| desired.requests.config.group(group).pool;
+        let groups = desired.groups.keys();
+        (groups.clone().filter(is_pool).count(), groups.count())
+    }
+
+    /// Returns whether a current or recent template runs its pods as the service account `name`.
+    #[cfg(feature = "http")]
+    pub(crate) fn uses_service_account(&self, name: &str) -> bool {
+        let requests = lock(&self.desired).requests.clone();
+        requests.templates.use_service_account(name)
+    }
+
     /// Returns what a new group is validated against: the fleet's config, the name of its main
     /// container if it sets one, and whether its executors are processes.
     #[cfg(feature = "http")]

@@ -167,6 +167,10 @@ impl Task {
                 .variables
                 .push((TOKEN_ENV_VAR, tokens.token_for(*executor)));
         }
+        if let Some(certificates) = &self.api_ca {
+            let certificates = certificates.borrow().clone();
+            extras.variables.push(("EVENKEEL_CA_PEM", certificates));
+        }
         Ok(extras)
     }
 

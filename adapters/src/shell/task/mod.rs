@@ -70,6 +70,8 @@ pub(super) struct Task {
     /// Derives the executors' control API tokens, if the API requires a token.
     #[cfg(any(feature = "http", feature = "kube"))]
     pub tokens: Option<crate::token::ExecutorTokens>,
+    /// The CA certificates with which executors verify the control API.
+    pub api_ca: Option<watch::Receiver<String>>,
     pub numbers: Numbers,
     pub owner_state: OwnerState,
     pub replacements: node_avoidance::Replacements,

@@ -1,0 +1,37 @@
+//! Problems with the control API's own configuration, such as an invalid line in a list of users.
+//! They appear in the fleet's status and in its metrics for as long as they last.
+
+use crate::{lock::lock, status::ProblemView};
+use evenkeel_core::Name;
+use metrics::{describe_gauge, gauge};
+use std::{collections::BTreeMap, sync::Mutex};
+
+/// The current problems, by name.
+#[derive(Debug, Default)]
+pub(super) struct ApiProblems(Mutex<BTreeMap<&'static str, ProblemView>>);
+
+impl ApiProblems {
+    /// Sets the message and the remedy of the problem `name`, or clears it.
+    pub fn set(&self, fleet: &Name, name: &'static str, problem: Option<(&str, &str)>) {
+        describe_gauge!(
+            "evenkeel_api_problems",
+            "1 while the control API has this problem with its users or its certificate"
+        );
+        gauge!("evenkeel_api_problems", "fleet" => fleet.to_string(), "problem" => name)
+            .set(u8::from(problem.is_some()));
+        let mut problems = lock(&self.0);
+        problems.remove(name);
+        problems.extend(problem.map(|(message, remedy)| {
+            let view = ProblemView {
+                problem: name.to_owned(),
+                message: message.to_owned(),
+                remedy: remedy.to_owned(),
+            };
+            (name, view)
+        }));
+    }
+
+    pub fn list(&self) -> Vec<ProblemView> {
+        lock(&self.0).values().cloned().collect()
+    }
+}
