@@ -656,7 +656,7 @@ pub fn parse_address(text: &str) -> Result<SocketAddr, String> {
     text.parse().map_err(invalid)
 }
 
-fn parse_duration(text: &str) -> Result<Span, String> {
+pub fn parse_duration(text: &str) -> Result<Span, String> {
     Duration::parse(text).map(|duration| duration.0)
 }
 

@@ -155,6 +155,9 @@ fn help_lists_exactly_the_statuses_that_each_command_returns() {
     for status in pool::statuses_of_unfinished_hires() {
         observe("hire", status);
     }
+    for status in crate::hire::statuses_of_abandoned_hires() {
+        observe("hire", status);
+    }
     for status in resource::statuses_of_ended_operators() {
         observe("operator", status);
     }

@@ -9,6 +9,7 @@ mod completions;
 mod config;
 mod docs;
 mod exit_status;
+mod hire;
 mod import;
 mod import_fields;
 mod import_mistakes;

@@ -1,0 +1,353 @@
+//! Follows a hire request from the queue to the executor's end, across lost connections.
+//!
+//! The job runs at most once: the pool hands over the arguments only after this client has the
+//! executor's receipt, and every later connection presents that receipt.
+
+use super::{
+    Args,
+    outcome::{exit_like_executor, report_disruption},
+    output::Output,
+    release::Release,
+    request::{Held, Request},
+};
+use crate::{
+    client::api::{Api, ApiError, ResponseStream},
+    exit::{CliError, Exit},
+    print,
+};
+use base64::{Engine, engine::general_purpose::STANDARD};
+use http::Method;
+use serde_json::Value;
+use std::{
+    io,
+    ops::ControlFlow::{self, Break, Continue},
+    thread,
+    time::{Duration, Instant},
+};
+
+/// Maximum time without data before the connection counts as lost. A pool sends a heartbeat every
+/// 15 s.
+const READ_TIMEOUT: Duration = Duration::from_secs(45);
+/// How long to keep reconnecting to an unreachable pool, for example while its driver restarts.
+const RECONNECT_TIMEOUT: Duration = Duration::from_secs(120);
+/// Delay between reconnection attempts.
+const RECONNECT_DELAY: Duration = Duration::from_millis(500);
+/// How long after `--timeout` to wait for the pool's own refusal.
+const TIMEOUT_GRACE: Duration = Duration::from_secs(2);
+/// How long to wait before reporting a wait, if the driver sends no `waiting` notices.
+const LEGACY_WAIT_DELAY: Duration = Duration::from_secs(2);
+/// The exit status after `--timeout`, as in timeout(1).
+const TIMED_OUT: Exit = Exit::Code(124);
+/// The exit status of a process that SIGPIPE has killed.
+const BROKEN_PIPE: Exit = Exit::Code(141);
+
+/// Why a connection has ended.
+enum End {
+    /// The command is finished.
+    Final(Result<Exit, CliError>),
+    /// The response was cut off.
+    Disconnected,
+    /// The request failed, but may succeed later.
+    Unreachable(CliError),
+}
+
+impl End {
+    fn error(exit: Exit, message: impl Into<String>) -> Self {
+        Self::Final(Err(CliError(exit, message.into())))
+    }
+}
+
+/// The state of one hire request.
+pub struct Session<'a> {
+    args: &'a Args,
+    request: Request,
+    output: Output,
+    release: Release,
+    deadline: Option<Instant>,
+    held: Option<Held>,
+    /// When the pool last responded.
+    last_contact: Option<Instant>,
+    /// The reason for the wait that was printed last, until an executor is hired.
+    wait_reason: Option<String>,
+    /// Whether the driver is too old to support request ids.
+    is_legacy: bool,
+    is_output_complete: bool,
+}
+
+impl<'a> Session<'a> {
+    pub fn new(args: &'a Args, request: Request, output: Output, release: Release) -> Self {
+        let timeout = args.timeout.map(|span| Duration::from_millis(span.0));
+        Self {
+            args,
+            request,
+            output,
+            release,
+            deadline: timeout.and_then(|timeout| Instant::now().checked_add(timeout)),
+            held: None,
+            last_contact: None,
+            wait_reason: None,
+            is_legacy: false,
+            is_output_complete: true,
+        }
+    }
+
+    /// Sends the request, and repeats it after each lost connection, until the executor has ended.
+    pub fn run(mut self) -> Result<Exit, CliError> {
+        loop {
+            match self.connect() {
+                End::Final(result) => return result,
+                End::Unreachable(error) if self.may_retry() => {
+                    if self.held.is_none() {
+                        self.report_wait(format!("cannot reach the pool: {}", error.1));
+                    }
+                }
+                End::Unreachable(error) if self.last_contact.is_none() => return Err(error),
+                End::Disconnected if self.may_retry() => {}
+                _ if self.has_timed_out() => return Err(self.timeout_error()),
+                _ => {
+                    report_disruption("node_lost", None);
+                    let reason = format!("lost the connection to pool {}", self.args.pool);
+                    return Err(CliError(Exit::Unreachable, reason));
+                }
+            }
+            if self.has_timed_out() {
+                return Err(self.timeout_error());
+            }
+            thread::sleep(RECONNECT_DELAY);
+        }
+    }
+
+    fn may_retry(&self) -> bool {
+        let is_recent = |contact: Instant| contact.elapsed() < RECONNECT_TIMEOUT;
+        match self.held {
+            Some(_) => self.last_contact.is_some_and(is_recent),
+            // An old driver may have handed over the arguments, so a retry could run the job twice.
+            None if self.is_legacy => false,
+            None => self.args.wait_for_pool || self.last_contact.is_some_and(is_recent),
+        }
+    }
+
+    fn remaining_wait(&self) -> Option<Duration> {
+        let deadline = self.deadline?;
+        Some(deadline.saturating_duration_since(Instant::now()))
+    }
+
+    fn has_timed_out(&self) -> bool {
+        self.held.is_none() && self.remaining_wait() == Some(Duration::ZERO)
+    }
+
+    fn timeout_error(&self) -> CliError {
+        let reason = self.wait_reason.as_deref().unwrap_or("none was free");
+        let message = format!("timed out waiting for an executor: {reason}");
+        CliError(TIMED_OUT, message)
+    }
+
+    /// Sends the request once and handles the response.
+    fn connect(&mut self) -> End {
+        let api = match self.args.api() {
+            Ok(api) => api,
+            Err(error) if error.0 == Exit::Unreachable => return End::Unreachable(error),
+            Err(error) if self.last_contact.is_some() => return End::Unreachable(error),
+            Err(error) => return End::Final(Err(error)),
+        };
+        let body = match self.is_legacy {
+            true => self.request.legacy_body(self.held.as_ref()),
+            false => self.request.body(self.held.as_ref(), self.remaining_wait()),
+        };
+        match api.open_stream(Method::POST, "hires", Some(&body)) {
+            Ok(stream) => self.follow(&api, stream),
+            Err(error) => self.on_request_error(error),
+        }
+    }
+
+    fn on_request_error(&mut self, error: ApiError) -> End {
+        let (code, is_transient) = (error.code, is_transient(&error));
+        let error = CliError::from(error);
+        match code {
+            Some(422) if !self.is_legacy && error.1.contains("unknown field") => {
+                if self.request.needs_payload() {
+                    let reason = "the pool's driver is too old for --file and --stdin";
+                    return End::error(Exit::Usage, reason);
+                }
+                self.is_legacy = true;
+                self.connect()
+            }
+            // The user has too many requests. The pool has not accepted this one.
+            Some(429) if self.held.is_none() && !self.is_legacy => {
+                self.last_contact = Some(Instant::now());
+                self.report_wait(error.1);
+                End::Disconnected
+            }
+            _ if is_transient => End::Unreachable(error),
+            _ => End::Final(Err(error)),
+        }
+    }
+
+    /// Handles the lines of a response until it ends.
+    fn follow(&mut self, api: &Api, mut stream: ResponseStream<'_>) -> End {
+        let mut buffer = Vec::new();
+        loop {
+            let contact = Instant::now();
+            self.last_contact = Some(contact);
+            let is_waiting = self.held.is_none();
+            let mut limit = READ_TIMEOUT;
+            if let Some(remaining) = self.remaining_wait().filter(|_| is_waiting) {
+                limit = limit.min(remaining.saturating_add(TIMEOUT_GRACE));
+            }
+            let is_unexplained = self.is_legacy && is_waiting && self.wait_reason.is_none();
+            if is_unexplained {
+                limit = LEGACY_WAIT_DELAY;
+            }
+            match stream.next_within(limit) {
+                Ok(Some(chunk)) => buffer.extend(chunk),
+                Err(_) if is_unexplained && contact.elapsed() >= limit => {
+                    self.report_wait("none is free, or you have reached your limit".to_owned());
+                }
+                Ok(None) | Err(_) => return End::Disconnected,
+            }
+            while let Some(end) = buffer.iter().position(|byte| *byte == b'\n') {
+                let notice = serde_json::from_slice(&buffer[..end]).unwrap_or_default();
+                buffer.drain(..=end);
+                if let Break(end) = self.on_notice(api, &notice) {
+                    return end;
+                }
+            }
+        }
+    }
+
+    fn on_notice(&mut self, api: &Api, notice: &Value) -> ControlFlow<End> {
+        let text = |key: &str| notice[key].as_str().unwrap_or_default();
+        let (executor, message) = (text("executor"), text("message"));
+        match text("notice") {
+            "waiting" => self.report_wait(match notice["place"].as_u64() {
+                Some(place) => format!("{message} (place {place} in the queue)"),
+                None => message.to_owned(),
+            }),
+            "reserved" => {
+                self.hold(executor, text("receipt"));
+                return self.start(api, executor, &notice["versions"]);
+            }
+            "kept" if self.is_legacy => {
+                self.report_gap("the pool's driver is too old to resume the output");
+            }
+            "hired" => {
+                self.hold(executor, text("receipt"));
+                if self.wait_reason.take().is_some() {
+                    print::info(&format!("hired executor {executor}"));
+                }
+            }
+            "requeued" => {
+                self.held = None;
+                self.release.set(None);
+                self.report_wait(message.to_owned());
+            }
+            "log" => return self.write(text("text").as_bytes()),
+            "output" => {
+                match STANDARD.decode(text("data")) {
+                    Ok(bytes) => self.write(&bytes)?,
+                    Err(error) => self.report_gap(&format!("the pool sent invalid data: {error}")),
+                }
+                if let Some(held) = &mut self.held {
+                    held.cursor = Some(text("cursor").to_owned());
+                }
+            }
+            "gap" => self.report_gap(message),
+            "drain" => {
+                // The largest deadline stands for `drain_timeout: never`.
+                let deadline = notice["deadline"].as_u64().filter(|end| *end < u64::MAX);
+                let times = deadline.zip(notice["at"].as_u64());
+                report_disruption("evicted", times.map(|(end, now)| end.saturating_sub(now)));
+                print::info(&format!("the pool will reclaim executor {executor} soon"));
+            }
+            // A refusal does not concern an executor that is already held, whose end follows.
+            "refused" if self.held.is_none() => {
+                return Break(match text("reason") {
+                    "timeout" => End::Final(Err(self.timeout_error())),
+                    _ => End::error(Exit::Usage, message),
+                });
+            }
+            "lost" => return self.finish(notice),
+            _ => {}
+        }
+        Continue(())
+    }
+
+    fn hold(&mut self, executor: &str, receipt: &str) {
+        if self.held.is_none() {
+            self.release.set(Some(executor.to_owned()));
+            self.held = Some(Held {
+                executor: executor.to_owned(),
+                receipt: receipt.to_owned(),
+                cursor: None,
+            });
+        }
+    }
+
+    /// Lets a reserved executor run the job.
+    fn start(&mut self, api: &Api, executor: &str, versions: &Value) -> ControlFlow<End> {
+        if self.request.needs_payload() && versions["payload"].is_null() {
+            self.release.now();
+            let reason = "the pool's executors do not support --file and --stdin";
+            return Break(End::error(Exit::Usage, reason));
+        }
+        let path = format!("executors/{executor}/start");
+        match api.send_json(Method::POST, &path, &Value::Null) {
+            // A reconnect with the receipt starts the executor too.
+            Err(error) if is_transient(&error) => Break(End::Disconnected),
+            // After any other error, the response reports what has become of the executor.
+            _ => Continue(()),
+        }
+    }
+
+    fn finish(&mut self, lost: &Value) -> ControlFlow<End> {
+        self.release.set(None);
+        if let Some(last_lines) = lost["evidence"]["message"].as_str()
+            && self.output.is_empty()
+        {
+            self.write(format!("{}\n", last_lines.trim_end()).as_bytes())?;
+        }
+        let flushed = self.output.flush();
+        self.check_write(flushed)?;
+        let result = exit_like_executor(lost, self.is_output_complete);
+        Break(End::Final(result))
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> ControlFlow<End> {
+        let written = self.output.write(bytes);
+        self.check_write(written)
+    }
+
+    /// Releases the executor and ends the command if its output cannot be delivered.
+    fn check_write(&self, result: io::Result<()>) -> ControlFlow<End> {
+        let Err(error) = result else {
+            return Continue(());
+        };
+        self.release.now();
+        Break(match error.kind() {
+            io::ErrorKind::BrokenPipe => End::Final(Ok(BROKEN_PIPE)),
+            _ => {
+                let reason = format!("cannot write to standard output: {error}");
+                End::error(Exit::Failed, reason)
+            }
+        })
+    }
+
+    /// Prints why the command waits, if the reason is new. The Dask and Spark plugins show this
+    /// line to their users while it is the last one, and recognize it by its prefix.
+    fn report_wait(&mut self, reason: String) {
+        if self.wait_reason.as_ref() != Some(&reason) {
+            print::info(&format!("waiting for an executor: {reason}"));
+            self.wait_reason = Some(reason);
+        }
+    }
+
+    fn report_gap(&mut self, reason: &str) {
+        self.is_output_complete = false;
+        print::warning(&format!("output is missing here: {reason}"));
+    }
+}
+
+/// Returns whether a later attempt may succeed.
+fn is_transient(error: &ApiError) -> bool {
+    !error.is_permanent() && matches!(error.code, None | Some(408 | 429 | 500..))
+}
