@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import logging
 import os
+import ssl
 import threading
 import time
 import urllib.error
@@ -54,7 +55,12 @@ class _Driver:
         token = os.environ.get("EVENKEEL_EXECUTOR_TOKEN")
         self._headers = {"Authorization": f"Bearer {token}"} if token else {}
         # The driver is inside the cluster, and the token must not reach a proxy.
-        self._opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        handlers: list[urllib.request.BaseHandler] = [urllib.request.ProxyHandler({})]
+        if ca_file := os.environ.get("EVENKEEL_CA_FILE"):
+            handlers.append(urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=ca_file)))
+        elif ca_pem := os.environ.get("EVENKEEL_CA_PEM"):
+            handlers.append(urllib.request.HTTPSHandler(context=ssl.create_default_context(cadata=ca_pem)))
+        self._opener = urllib.request.build_opener(*handlers)
         self._problem: str | None = None
         self.is_reachable = True
 

@@ -66,3 +66,19 @@ def make_cluster() -> Iterator[Callable[..., EvenkeelCluster]]:
     yield make_cluster
     for cluster in clusters:
         cluster.close()
+
+
+@pytest.fixture
+def make_pool(tmp_path: Path) -> Iterator[Callable[..., Any]]:
+    """A factory for a `PoolDriver` that is stopped after the test."""
+    from pool_driver import PoolDriver
+
+    drivers: list[PoolDriver] = []
+
+    def make_pool(target: int, **options: Any) -> PoolDriver:
+        drivers.append(PoolDriver(tmp_path / "pool", target, **options))
+        return drivers[-1]
+
+    yield make_pool
+    for driver in drivers:
+        driver.stop()

@@ -2,33 +2,32 @@
 
 from __future__ import annotations
 
+import importlib
 import os
 import sys
 import uuid
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 
 import dask.config
+import psutil
 import pytest
-from distributed import get_worker
+from distributed import Client, get_worker
+from distributed.core import rpc
+from distributed.security import Security
 
-from conftest import until
-from dask_evenkeel import EvenkeelCluster, Fleet, Pool, Run, WorkersFailed
+from conftest import TIMEOUT, until
+from dask_evenkeel import EvenkeelCluster, WorkersFailed, pool_queue
+from pool_driver import PoolDriver
 
-
-@pytest.fixture
-def pool(tmp_path: Path) -> Iterator[tuple[Pool, Fleet]]:
-    command = [sys.executable, "-m", "dask_evenkeel.standby", "wave"]
-    group = {"target": 2, "pool": True, "command": command, "inherit_env": "all"}
-    run = Run(tmp_path, {"fleet": f"warm-{uuid.uuid4().hex[:8]}", "cluster": "process", "groups": {"dask": group}})
-    yield Pool(run.url, token_file=tmp_path / "token"), Fleet(run.url, run.token)
-    run.end()
+MakePool = Callable[..., PoolDriver]
+MakeCluster = Callable[..., EvenkeelCluster]
 
 
-def test_hired_workers_run_tasks_and_are_released(pool: tuple[Pool, Fleet], make_cluster: Callable[..., EvenkeelCluster]) -> None:
-    pool_ref, fleet = pool
+def test_hired_workers_run_tasks_and_are_released(make_pool: MakePool, make_cluster: MakeCluster) -> None:
+    pool = make_pool(2)
     with dask.config.set({"custom.path": Path("/data")}):
-        cluster = make_cluster(1, pool=pool_ref, env={"CUSTOM": "a $(b)"}, security=True)
+        cluster = make_cluster(1, pool=pool.reference(), env={"CUSTOM": "a $(b)"})
     client = cluster.get_client()
     assert client.submit(lambda: dask.config.get("custom.path")).result() == Path("/data")
 
@@ -42,13 +41,77 @@ def test_hired_workers_run_tasks_and_are_released(pool: tuple[Pool, Fleet], make
     # An executor that the pool reclaims is drained like any other worker, so its results move.
     held = client.submit(lambda: uuid.uuid4().hex)
     before = held.result()
-    fleet.release(client.submit(os.getenv, "EVENKEEL_EXECUTOR_ID").result())
+    pool.fleet.release(client.submit(os.getenv, "EVENKEEL_EXECUTOR_ID").result())
     until(lambda: list(cluster.workers) == ["1-2"] and len(cluster.scheduler.workers) == 1)
     assert held.result() == before
     cluster.close()
-    until(lambda: [executor["id"] for executor in fleet.executors() if executor["registered"]] == ["1-3", "1-4"])
+    until(lambda: [executor["id"] for executor in pool.fleet.executors() if executor["registered"]] == ["1-3", "1-4"])
 
 
-def test_pool_rejection_is_raised_with_its_reason(pool: tuple[Pool, Fleet]) -> None:
+def test_pool_rejection_is_raised_with_its_reason(make_pool: MakePool) -> None:
     with pytest.raises(WorkersFailed, match="requires a token"):
-        EvenkeelCluster(2, pool=pool[0].name, dashboard_address=None)
+        EvenkeelCluster(2, pool=make_pool(0).url, dashboard_address=None)
+
+
+def test_other_users_cannot_reach_the_cluster(make_pool: MakePool, make_cluster: MakeCluster) -> None:
+    pool = make_pool(1)
+    # 127.0.0.2 stands for the network, on which the scheduler and the workers of a remote pool listen.
+    cluster = make_cluster(1, pool=pool.reference(), host="127.0.0.2")
+    client = cluster.get_client()
+    worker_address, worker_pid = client.submit(lambda: (get_worker().address, os.getpid())).result()
+
+    async def identify(address: str, security: Security) -> str:
+        async with rpc(address, connection_args=security.get_connection_args("client"), timeout=3) as peer:
+            return str((await peer.identity())["type"])
+
+    assert cluster.security
+    for address in (cluster.scheduler_address, worker_address):
+        assert cluster.sync(identify, address, cluster.security)
+        # This user trusts the cluster's certificate, which is public, but has another key.
+        other = Security.temporary()
+        other.tls_ca_file = cluster.security.tls_ca_file
+        for url, security in ((address, other), (address.replace("tls://", "tcp://"), Security())):
+            with pytest.raises(OSError):  # noqa: PT011 (the subclass depends on the timing)
+                cluster.sync(identify, url, security)
+
+    listening = [item.laddr for item in psutil.Process(worker_pid).net_connections() if item.status == "LISTEN"]
+    assert [f"tls://{host}:{port}" for host, port in listening if host != "127.0.0.1"] == [worker_address]
+    assert cluster.scheduler.http_server.address == "127.0.0.1"
+    assert cluster.dashboard_link.startswith("http://127.0.0.1:")
+    # The key is in no command line, and neither in the pool's files nor in its log.
+    key_line = cluster.security.tls_worker_key.splitlines()[1]
+    assert key_line not in str(client.submit(lambda: sys.orig_argv).result())
+    assert not [file for file in pool.directory.rglob("*") if file.is_file() and key_line.encode() in file.read_bytes()]
+
+
+def test_security_can_be_turned_off(make_pool: MakePool, make_cluster: MakeCluster) -> None:
+    cluster = make_cluster(0, pool=make_pool(0).reference(), security=False)
+    with Client(cluster.scheduler_address) as client:
+        assert client.scheduler.address.startswith("tcp://")
+
+
+def test_missing_module_fails_the_task_and_spares_the_worker(
+    make_pool: MakePool, make_cluster: MakeCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster = make_cluster(1, pool=make_pool(1).reference())
+    (tmp_path / "beside.py").write_text("def answer(): return 42\n")
+    monkeypatch.syspath_prepend(tmp_path)
+    answer, client = importlib.import_module("beside").answer, cluster.get_client()
+    with pytest.raises(ModuleNotFoundError, match="beside"):
+        client.submit(answer).result(TIMEOUT)
+    client.upload_file(str(tmp_path / "beside.py"), load=False)
+    assert client.submit(answer, pure=False).result(TIMEOUT) == 42
+    assert list(cluster.workers) == ["1-1"]
+
+
+def test_wrong_url_is_raised(make_pool: MakePool, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(pool_queue, "FIRST_CONTACT_TIMEOUT", 1.0)
+    pool = make_pool(0)
+    pool.crash()
+    with pytest.raises(WorkersFailed, match="cannot reach the pool"):
+        EvenkeelCluster(1, pool=pool.reference(), dashboard_address=None)
+
+
+def test_timeout_fails_the_constructor_with_the_reason(make_pool: MakePool) -> None:
+    with pytest.raises(WorkersFailed, match=r"no worker within 1 s: \w+"):
+        EvenkeelCluster(1, pool=make_pool(0).reference(timeout=1), dashboard_address=None)

@@ -15,7 +15,7 @@ from typing import Any, ClassVar, TypeVar
 from distributed.core import Status, rpc
 from distributed.security import Security
 from distributed.system import MEMORY_LIMIT
-from distributed.utils import silence_logging_cmgr
+from distributed.utils import format_dashboard_link, silence_logging_cmgr
 
 from dask_evenkeel import arguments
 from dask_evenkeel.base import GROUP, REQUEST_ERRORS, logger
@@ -23,6 +23,7 @@ from dask_evenkeel.command import CommandError, Run
 from dask_evenkeel.dashboard import Dashboard
 from dask_evenkeel.directory import ClusterDirectory
 from dask_evenkeel.fleet import AsyncFleet
+from dask_evenkeel.isolation import LOOPBACK, isolate
 from dask_evenkeel.lifecycle import AWAITED, EXIT_TIMEOUT, FAILURES, MAX_TERMINATED, NAME
 from dask_evenkeel.pending import PENDING_CHECK_INTERVAL, PendingWorkers, WorkersFailed
 from dask_evenkeel.pool import Pool
@@ -76,7 +77,8 @@ class EvenkeelCluster(Scaling, PendingWorkers):
     image, cpu, memory, threads_per_worker, env, resources, worker_args, template, keys
         The specification of each worker; see `Workers`.
     pool
-        A pool of executors that have already imported Dask: its name on this machine, its URL, or a `Pool`.
+        A pool of executors that have already imported Dask: its name on this machine, its URL, or a `Pool`. With a URL,
+        the cluster uses TLS with a key of its own and serves its dashboard on loopback, unless `security=False`.
     namespace, context
         Where the pods run. The defaults come from the kubeconfig or, inside a cluster, from this program's pod.
     name
@@ -132,7 +134,10 @@ class EvenkeelCluster(Scaling, PendingWorkers):
         if memory is None and limit != "auto":
             memory = MEMORY_LIMIT * limit if isinstance(limit, float) and limit <= 1 else limit or 0
         interval = like_local.pop("scheduler_sync_interval", 1)
+        security = {**like_local, **(like_local.get("scheduler_kwargs") or {}), **(scheduler_options or {})}.get("security")
         self._scheduler_options = arguments.for_scheduler(like_local, scheduler_options or {})
+        if pool and pool.is_shared and security is not False:
+            self._scheduler_options = isolate(self._scheduler_options)
         if isinstance(worker_args, str):
             raise TypeError("worker_args must be a list such as ['--lifetime', '1h'], not a string")
         workers = Workers(
@@ -172,6 +177,7 @@ class EvenkeelCluster(Scaling, PendingWorkers):
         self._failing = {}
         self._failed_probe: set[str] = set()
         self._fatal_error = None
+        self._pool_queues = {}
         self._network: list[str] = []
         self._scheduler_watcher: asyncio.Future[None] | None = None
         name = name or f"dask-{uuid.uuid4().hex[:8]}"
@@ -192,6 +198,14 @@ class EvenkeelCluster(Scaling, PendingWorkers):
                     self.sync(self._abort_start)
                 self._loop_runner.stop()
                 raise
+
+    @property
+    def dashboard_link(self) -> str:
+        """The URL of the scheduler's dashboard."""
+        server = self.scheduler and self.scheduler.http_server
+        if server and server.address == LOOPBACK:  # Dask assumes the scheduler's host
+            return str(format_dashboard_link(LOOPBACK, server.port))
+        return str(super().dashboard_link)
 
     # Startup and shutdown
 
@@ -223,7 +237,10 @@ class EvenkeelCluster(Scaling, PendingWorkers):
             self._spawn(self._supervise())
             self._spawn(self._fail_unrunnable_tasks())
             self._spawn(self._log_pending_reasons())
-            if not self._are_pods:
+            if pool and pool.timeout is not None:
+                await self._wait_until_connected(self._targets[GROUP], pool.timeout)
+                await self._wait_until_connected(min(1, self._targets[GROUP]), 60)  # raises if the pool has provided none
+            elif not self._are_pods:
                 await self._wait_until_connected(self._targets[GROUP], 60)
             if dashboard.enabled:
                 self._spawn(dashboard.show(self.scheduler))

@@ -13,7 +13,7 @@ from typing import Any, Literal, TypedDict
 from urllib.parse import quote
 
 from dask_evenkeel.listener import Listener
-from dask_evenkeel.transport import READ_TIMEOUT, FleetError, Notice, Transport, with_timeout
+from dask_evenkeel.transport import READ_TIMEOUT, FilePath, FleetError, Notice, Transport, with_timeout
 
 __all__ = ["AsyncFleet", "Executor", "Fleet", "FleetError", "FleetStatus", "GroupStatus", "Life", "Notice"]
 
@@ -121,14 +121,24 @@ def _encode(body: Mapping[str, Any] | None) -> bytes:
 class Fleet:
     """A blocking client for a fleet's control API.
 
+    `token_file` is read for every request. `ca_file` has the certificates to trust for an https URL, instead of the system's.
+
     >>> fleet = Fleet("http://127.0.0.1:7370")
     >>> fleet.scale("workers", 5)
     >>> for notice in fleet.notices():
     ...     print(notice.kind, notice.executor, notice.cause)
     """
 
-    def __init__(self, url: str, token: str | None = None, timeout: float = 30.0) -> None:
-        self._transport = Transport(url, token, timeout)
+    def __init__(
+        self,
+        url: str,
+        token: str | None = None,
+        timeout: float = 30.0,
+        *,
+        token_file: FilePath | None = None,
+        ca_file: FilePath | None = None,
+    ) -> None:
+        self._transport = Transport(url, token, timeout, token_file, ca_file)
 
     def _request(self, call: Call) -> Any:
         method, path, body = call
@@ -230,8 +240,16 @@ class Fleet:
 class AsyncFleet:
     """An asyncio client for a fleet's control API, with the same methods as `Fleet`."""
 
-    def __init__(self, url: str, token: str | None = None, timeout: float = 30.0) -> None:
-        self._transport = Transport(url, token, timeout)
+    def __init__(
+        self,
+        url: str,
+        token: str | None = None,
+        timeout: float = 30.0,
+        *,
+        token_file: FilePath | None = None,
+        ca_file: FilePath | None = None,
+    ) -> None:
+        self._transport = Transport(url, token, timeout, token_file, ca_file)
 
     async def _request(self, call: Call) -> Any:
         method, path, body = call

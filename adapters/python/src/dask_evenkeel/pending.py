@@ -13,12 +13,16 @@ from distributed.metrics import time as dask_time
 from distributed.protocol.pickle import dumps
 
 from dask_evenkeel.base import REQUEST_ERRORS, logger
+from dask_evenkeel.fleet import Executor
 from dask_evenkeel.lifecycle import WorkerLifecycle
+from dask_evenkeel.pool_queue import PoolQueue, waiting_reason
 
 #: Cluster statuses in which no more workers will connect.
 CLOSING_STATUSES = (Status.closing, Status.closed)
 #: Seconds between checks for the reasons why workers are pending.
 PENDING_CHECK_INTERVAL = 5.0
+#: The same for workers from a pool, which normally connect in less than a second.
+POOL_CHECK_INTERVAL = 1.0
 #: Seconds after which a running worker that has not reached the scheduler causes a warning.
 CONNECT_WARNING_DELAY = 60.0
 
@@ -31,6 +35,8 @@ class PendingWorkers(WorkerLifecycle):
     """Logs why workers are pending, and fails waiting calls and tasks if no worker can start."""
 
     _fatal_error: Exception | None
+    #: The wait of each group that hires from a pool.
+    _pool_queues: dict[str, PoolQueue]
 
     def _on_backoff(self, group: str, started: bool) -> None:
         if not started:
@@ -43,11 +49,14 @@ class PendingWorkers(WorkerLifecycle):
 
     async def _startup_error(self) -> Exception | None:
         """Returns the error to raise if no worker is connected and none is expected to start, otherwise None."""
-        if self._connected() or not (self._failing or self._fatal_error):
+        if self._connected():
             return None
         if self._fatal_error:
             return self._fatal_error
         active_groups = {group for group, target in self._targets.items() if target}
+        timeouts = [group in self._pool_queues and self._pool_queues[group].failure() for group in sorted(active_groups)]
+        if timeouts and all(timeouts):
+            return WorkersFailed("\n".join(map(str, timeouts)))
         # A pod may have failed because of its node, so wait for the next attempt, which may use another node.
         failing = self._failed_probe if self._are_pods else self._failing.keys()
         if not active_groups or not active_groups <= failing:
@@ -79,29 +88,49 @@ class PendingWorkers(WorkerLifecycle):
         logged: set[str] = set()
         first_seen: dict[str, float] = {}
         while True:
-            await asyncio.sleep(PENDING_CHECK_INTERVAL)
+            uses_pool = any(workers.pool for workers in self._groups.values())
+            await asyncio.sleep(POOL_CHECK_INTERVAL if uses_pool else PENDING_CHECK_INTERVAL)
             if len(self._connected()) >= sum(self._targets.values()):
                 logged.clear()
+                for queue in self._pool_queues.values():
+                    queue.update(None, has_workers=bool(self._connected()))
                 continue
             with suppress(*REQUEST_ERRORS):
                 groups = (await self._fleet.status())["groups"].values()
                 reasons = [reason for group in groups for unmet in group["unmet"].values() for reason in unmet["says"]]
                 messages = {f"workers are pending: {reason['says']}" for reason in reasons if not reason["failed"]}
-                unregistered = [
-                    executor["id"]
-                    for executor in await self._fleet.executors()
-                    if executor["class"] == "running" and not executor["registered"]
-                ]
+                running = [executor for executor in await self._fleet.executors() if executor["class"] == "running"]
+                queued, pool_reasons = await self._check_pool_queues(running)
+                messages |= {f"workers are waiting for the pool: {reason}" for reason in pool_reasons}
+                unregistered = {executor["id"] for executor in running if not executor["registered"]} - queued
                 first_seen = {name: first_seen.get(name, time.monotonic()) for name in unregistered}
                 if first_seen and time.monotonic() - min(first_seen.values()) > CONNECT_WARNING_DELAY:
-                    uses_pool = any(workers.pool for workers in self._groups.values())
-                    prefix = "workers are waiting for their pool or" if uses_pool else "workers are running but"
                     messages.add(
-                        f"{prefix} cannot reach the scheduler at {self.scheduler_address}: check firewalls and network policies"
+                        f"workers are running but cannot reach the scheduler at {self.scheduler_address}: "
+                        "check firewalls and network policies"
                     )
                 for reason in sorted(messages - logged):
                     logger.warning("%s", reason)
                 logged |= messages
+
+    async def _check_pool_queues(self, running: list[Executor]) -> tuple[set[str], list[str]]:
+        """Updates `_pool_queues`. Returns the workers that wait for a pool, and the reason for the first one in each group."""
+        queued: set[str] = set()
+        reasons = []
+        for group, workers in list(self._groups.items()):
+            if not workers.pool:
+                continue
+            members = [executor for executor in running if executor["group"] == group]
+            pending = [executor["id"] for executor in members if not executor["registered"]]
+            reason = None
+            for index, name in enumerate(pending):
+                if reason := waiting_reason((await self._fleet.executor(name))["log"]):
+                    queued.update(pending[index:])  # the later workers are behind it in the queue
+                    reasons.append(reason)
+                    break
+            queue = self._pool_queues.setdefault(group, PoolQueue(workers.pool.timeout))
+            queue.update(reason, has_workers=len(pending) < len(members))
+        return queued, reasons
 
     async def _wait_until_connected(self, n: int, timeout: float | None) -> None:
         deadline = None if timeout is None else time.monotonic() + timeout

@@ -10,13 +10,17 @@ import http.client
 import importlib
 import json
 import os
-import runpy
 import signal
+import ssl
 import sys
 import time
-import types
-import urllib.parse
 from typing import Any
+
+from dask_evenkeel.job import prepare, run
+from dask_evenkeel.pool import versions
+from dask_evenkeel.transport import FleetError, Transport
+
+__all__ = ["FATAL_STATUSES", "READ_TIMEOUT", "RECONNECT_TIMEOUT", "STARTUP_ENV", "main", "run", "wait_until_hired"]
 
 #: Variables for Dask workers that must be set before Python or native libraries start. A group's `env` overrides them.
 STARTUP_ENV = {
@@ -31,53 +35,42 @@ READ_TIMEOUT = 45.0
 #: The executor exits after this many seconds without contact with its pool.
 RECONNECT_TIMEOUT = 600.0
 #: HTTP status codes that a retry cannot fix.
-FATAL_STATUSES = (401, 403, 409)
+FATAL_STATUSES = (400, 401, 403, 409)
+#: The variable in which `evenkeel hire` sends the payload for `job.prepare`, and the version of its format.
+PAYLOAD_VARIABLE, PAYLOAD_VERSION = "EVENKEEL_JOB", "1"
 
 
 def wait_until_hired(url: str, executor: str, token: str | None) -> dict[str, Any]:
     """Blocks until a client hires this executor, and returns the client's arguments and environment variables."""
-    parts = urllib.parse.urlsplit(url)
-    connection_class = http.client.HTTPSConnection if parts.scheme == "https" else http.client.HTTPConnection
-    headers = {"Authorization": f"Bearer {token}"} if token else {}
+    transport, path = Transport(url, token, READ_TIMEOUT), f"/v1/executors/{executor}"
+    body = json.dumps({"versions": {**versions(), "payload": PAYLOAD_VERSION}, "confirms": True}).encode()
     last_contact, last_error = time.monotonic(), ""
     while time.monotonic() - last_contact < RECONNECT_TIMEOUT:
-        connection = connection_class(parts.netloc, timeout=READ_TIMEOUT)
         try:
-            connection.request("POST", f"{parts.path.rstrip('/')}/v1/executors/{executor}/standby", headers=headers)
-            response = connection.getresponse()
-            if response.status == 200:
+            with transport.request("POST", f"{path}/standby", body) as response:
                 for line in response:
                     last_contact = time.monotonic()
-                    if line.strip():
-                        return dict(json.loads(line))
-            last_error = response.read().decode(errors="replace")
-            if response.status in FATAL_STATUSES:
-                break
-        except (OSError, ValueError, http.client.HTTPException) as error:
+                    if not line.strip():
+                        continue
+                    assignment = dict(json.loads(line))
+                    if not assignment.get("confirm") or _confirm(transport, path):
+                        return assignment
+                    break
+        except (FleetError, OSError, ValueError, http.client.HTTPException) as error:
             last_error = str(error)
-        finally:
-            connection.close()
+            if isinstance(error, ssl.SSLCertVerificationError) or getattr(error, "status", None) in FATAL_STATUSES:
+                break
         time.sleep(1)
     raise SystemExit(f"cannot join the pool at {url}: {last_error}")
 
 
-def run(args: list[str]) -> None:
-    """Runs `args` in this process, as `python ARGS` would."""
-    sys.orig_argv = [sys.executable, *args]
-    match args:
-        case ["-c", code, *rest]:
-            sys.argv = ["-c", *rest]
-            module = sys.modules["__main__"] = types.ModuleType("__main__")
-            exec(code, vars(module))  # noqa: S102
-        case ["-m", name, *rest]:
-            sys.argv = [name, *rest]
-            runpy.run_module(name, run_name="__main__", alter_sys=True)
-        case [script, *_] if not script.startswith("-"):
-            sys.argv = args
-            sys.path.insert(0, os.path.dirname(os.path.abspath(script)))
-            runpy.run_path(script, run_name="__main__")
-        case _:
-            raise SystemExit("this executor runs Python: the arguments must start with -c CODE, -m MODULE or a script path")
+def _confirm(transport: Transport, path: str) -> bool:
+    """Confirms the arguments, and returns whether to run them. The pool may have given them to another executor by now."""
+    try:
+        with transport.request("POST", f"{path}/confirm"):
+            return True
+    except (FleetError, OSError, http.client.HTTPException):
+        return False
 
 
 def main() -> None:
@@ -96,9 +89,11 @@ def main() -> None:
     gc.freeze()
     token = os.environ.pop("EVENKEEL_EXECUTOR_TOKEN", None)
     assignment = wait_until_hired(os.environ["EVENKEEL_URL"], os.environ["EVENKEEL_EXECUTOR_ID"], token)
+    os.environ.pop("EVENKEEL_CA_PEM", None)  # the client's program must not trust the pool's CA instead of the system's
+    payload = json.loads(assignment["env"].pop(PAYLOAD_VARIABLE, "{}"))
     os.environ.update(assignment["env"])
     dask.config.update(dask.config.config, dask.config.collect_env())
-    run(assignment["args"])
+    run(prepare(assignment["args"], payload))
 
 
 if __name__ == "__main__":

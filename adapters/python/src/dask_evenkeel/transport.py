@@ -5,16 +5,19 @@ from __future__ import annotations
 import asyncio
 import http.client
 import json
+import os
 import ssl
 from collections.abc import AsyncIterator, Awaitable, Iterator, Mapping
 from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass
 from email.message import Message
 from io import BytesIO
+from pathlib import Path
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
 T = TypeVar("T")
+FilePath = str | os.PathLike[str]
 #: Seconds without data after which a stream counts as dead. The server sends a keepalive comment every 15 s.
 READ_TIMEOUT = 60.0
 
@@ -92,27 +95,45 @@ class AsyncResponse:
         return b"".join(chunks)
 
 
+def tls_context(ca_file: FilePath | None) -> ssl.SSLContext:
+    """Returns a context that trusts the first of `ca_file`, `EVENKEEL_CA_FILE`, `EVENKEEL_CA_PEM` and the system's roots."""
+    if path := ca_file or os.environ.get("EVENKEEL_CA_FILE"):
+        return ssl.create_default_context(cadata=Path(path).expanduser().read_text())
+    return ssl.create_default_context(cadata=os.environ.get("EVENKEEL_CA_PEM") or None)
+
+
 class Transport:
     """Sends requests to the control API at one URL."""
 
-    def __init__(self, url: str, token: str | None, timeout: float) -> None:
+    def __init__(
+        self, url: str, token: str | None, timeout: float, token_file: FilePath | None = None, ca_file: FilePath | None = None
+    ) -> None:
+        if token is not None and token_file is not None:
+            raise ValueError("pass either token or token_file, not both")
         parts = urlsplit(url if "://" in url else f"http://{url}")
         if parts.scheme not in ("http", "https") or not parts.hostname:
             raise ValueError(f"{url!r} is not a valid control API URL; expected a URL such as http://127.0.0.1:7370")
-        self.tls = ssl.create_default_context() if parts.scheme == "https" else None
+        self.tls = tls_context(ca_file) if parts.scheme == "https" else None
         self.host = parts.hostname
         self.port = parts.port or (443 if self.tls else 80)
         self.authority = parts.netloc.rpartition("@")[2]
         self.path = parts.path.rstrip("/")
         self.token = token
+        self.token_file = None if token_file is None else Path(token_file).expanduser().absolute()
         self.timeout = timeout
+
+    def _current_token(self) -> str | None:
+        """Returns the token. A file is read for every request, because service account tokens rotate."""
+        if self.token_file is None:
+            return self.token
+        return self.token_file.read_text(encoding="utf-8-sig").partition("\n")[0].strip()
 
     def _headers(self, body: bytes, extra: Mapping[str, str]) -> dict[str, str]:
         headers = {"Host": self.authority, "Content-Length": str(len(body)), **extra}
         if body:
             headers["Content-Type"] = "application/json"
-        if self.token:
-            headers["Authorization"] = f"Bearer {self.token}"
+        if token := self._current_token():
+            headers["Authorization"] = f"Bearer {token}"
         return headers
 
     @contextmanager
@@ -120,8 +141,11 @@ class Transport:
         self, method: str, path: str, body: bytes = b"", headers: Mapping[str, str] | None = None
     ) -> Iterator[http.client.HTTPResponse]:
         """Sends a request and yields the response, which is readable until the context exits."""
-        connection_class = http.client.HTTPSConnection if self.tls else http.client.HTTPConnection
-        connection = connection_class(self.host, self.port, timeout=self.timeout)
+        connection = (
+            http.client.HTTPSConnection(self.host, self.port, timeout=self.timeout, context=self.tls)
+            if self.tls
+            else http.client.HTTPConnection(self.host, self.port, timeout=self.timeout)
+        )
         try:
             connection.request(method, self.path + path, body, self._headers(body, headers or {}))
             response = connection.getresponse()

@@ -67,11 +67,29 @@ finally:
     os._exit(status if isinstance(status, int) else 1)
 """
 
+#: The part of the worker program that turns a task that cannot be unpickled, usually for lack of a module, into a task that
+#: raises that error. Dask would close the worker instead, and report `KilledWorker` after the task has closed four of them.
+FAIL_UNLOADABLE_TASKS = """
+import distributed.protocol.core, functools, types
+def raise_error(error):
+    raise error
+def load_task(*args, loads=distributed.protocol.core.pickle.loads, **options):
+    try:
+        return loads(*args, **options)
+    except (ImportError, AttributeError) as error:
+        from dask._task_spec import Task
+        if hasattr(error, "add_note"):
+            error.add_note("The worker cannot load this task: install the module there, or send it with client.upload_file().")
+        return Task("unloadable", functools.partial(raise_error, error))
+distributed.protocol.core.pickle = types.SimpleNamespace(**{**vars(distributed.protocol.core.pickle), "loads": load_task})
+"""
+
 #: The worker program for pods and pools. An evicted pod has a grace period in which to hand over its results, so the worker
 #: ignores SIGTERM if it is draining or starts to within 5 s. The scheduler closes it after the drain.
 DRAINABLE_WORKER = WORKER.replace(
     "status = 1\n",
-    """
+    FAIL_UNLOADABLE_TASKS
+    + """
 import asyncio
 signals = dask_worker.wait_for_signals
 async def wait_unless_draining():
@@ -192,6 +210,8 @@ class Workers:
             command += network
         if not self.are_pods and not any(item.startswith("--dashboard") for item in arguments):
             command.append("--no-dashboard")  # a dashboard doubles the startup time; `LocalCluster` omits it too
+        if self.pool and not any(item.startswith("--dashboard-address") for item in arguments):
+            command += ["--dashboard-address", "127.0.0.1:0"]  # Dask always serves HTTP there, without authentication
         # The fleet's registration timeout applies by then. The value is high because plugins may install packages at startup.
         command += ["--name", "$(EVENKEEL_EXECUTOR_ID)", "--death-timeout", "600"]
         if self.threads is not None:
