@@ -1,12 +1,13 @@
 """Runs a local pool of Spark executors. As a script, compares the startup time of pooled and cold executors in one run.
 
-Usage: `spark-submit --master local --jars JAR pool.py ROUNDS JAR`, with evenkeel on PATH. An extra first round is
+Usage: `spark-submit --master local --jars JAR pool.py ROUNDS JAR`, with EVENKEEL_BIN set or evenkeel on PATH. An extra first round is
 discarded: it warms up the driver's JVM and creates the class archive for cold executors.
 """
 
 import contextlib
 import json
 import os
+import socket
 import statistics
 import subprocess
 import sys
@@ -19,8 +20,11 @@ EXECUTORS = 4
 
 
 @contextlib.contextmanager
-def pool(command, jar, size):
-    """Runs a pool. Yields its name and a function that waits for `size` idle executors and returns their ids."""
+def pool(command, jar, size, *options):
+    """Runs a pool, with `options` for `evenkeel run`.
+
+    Yields its name and a function that waits for `size` idle executors and returns their ids.
+    """
     name = f"warm-{uuid.uuid4().hex[:8]}"
     submit = [f"{os.environ['SPARK_HOME']}/bin/spark-submit", "--driver-memory", "1g", str(Path(jar).absolute()), "wave"]
     group = {"target": size, "pool": True, "command": submit, "own_folder": True, "inherit_env": ["SPARK_HOME", "JAVA_HOME"]}
@@ -41,9 +45,21 @@ def pool(command, jar, size):
 
     with tempfile.TemporaryDirectory() as directory:
         Path(directory, "pool.json").write_text(json.dumps({"fleet": name, "cluster": "process", "groups": {"spark": group}}))
-        args = [command, "run", "pool.json", "--state", "state", "--with-parent"]
+        args = [command, "run", "pool.json", "--state", "state", "--with-parent", *options]
         with subprocess.Popen(args, cwd=directory, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL):
             yield name, wait_for_idle
+
+
+@contextlib.contextmanager
+def shared_pool(command, jar, size):
+    """Runs a pool that listens on loopback. Yields its master URL and the Spark settings to hire from it."""
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        address = f"127.0.0.1:{free.getsockname()[1]}"
+    with tempfile.TemporaryDirectory() as directory:
+        token = Path(directory, "token")
+        token.write_text(uuid.uuid4().hex)
+        with pool(command, jar, size, "--listen", address, "--token-file", token):
+            yield f"spark+evenkeel://pool/http://{address}", {"evenkeel.pool.token.file": token}
 
 
 def measure(master):
@@ -65,7 +81,7 @@ def measure(master):
 
 
 if __name__ == "__main__":
-    with pool("evenkeel", sys.argv[2], EXECUTORS) as (name, wait_for_idle):
+    with pool(os.environ.get("EVENKEEL_BIN", "evenkeel"), sys.argv[2], EXECUTORS) as (name, wait_for_idle):
         durations = {"process": [], f"pool/{name}": []}
         for _ in range(int(sys.argv[1]) + 1):
             for location, times in durations.items():

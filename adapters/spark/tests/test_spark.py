@@ -17,7 +17,7 @@ import uuid
 from pathlib import Path
 
 import skips
-from pool import pool
+from pool import pool, shared_pool
 
 HERE = Path(__file__).parent
 HOME = Path(os.environ["SPARK_HOME"])
@@ -158,6 +158,18 @@ class Short(Base):
         with pool(os.environ["EVENKEEL_BIN"], JAR, 1) as (name, _):
             out, _ = self.assert_succeeds(Run(HERE / "pool_client.py", master=f"spark+evenkeel://pool/{name}"))
         self.assertEqual(out.splitlines(), ["[('a $(b)', 'spark', True)]", "yes", "2500"])
+
+    def test_other_users_of_a_shared_pool_cannot_reach_a_program(self):
+        with shared_pool(os.environ["EVENKEEL_BIN"], JAR, 1) as (master, settings):
+            out, _ = self.assert_succeeds(Run(HERE / "pool_isolation.py", master=master, **settings))
+        self.assertEqual(out.splitlines(), ["2550", "[True, True, True]", "False", "true None", "Connection refused"])
+
+    def test_a_wait_for_a_pool_is_explained_and_times_out(self):
+        with shared_pool(os.environ["EVENKEEL_BIN"], JAR, 0) as (master, settings):
+            status, out, log = Run(HERE / "wordcount.py", master=master, **settings, **{"evenkeel.pool.timeout": "2s"}).finish()
+        self.assertNotEqual(status, 0)
+        self.assertIn("Executors are waiting for the pool: ", log)
+        self.assertIn("The pool provided no executor within 2 s: ", out + log)
 
     def test_requests_survive_an_evenkeel_restart(self):
         out, _ = self.assert_succeeds(Run(HERE / "restarts.py"))

@@ -82,6 +82,9 @@ final class EvenkeelBackend extends CoarseGrainedSchedulerBackend {
         Metrics.of(sc).forEach((id, metrics) -> manager.requests.post("/v1/executors/" + id + "/metrics", metrics));
       }
     });
+    if (provider instanceof PoolExecutors) {
+      manager.timer.every(PoolQueue.POLL_INTERVAL, new PoolQueue(conf(), manager, () -> getExecutorIds().size())::poll);
+    }
     initialExecutors = SchedulerBackendUtils.getInitialTargetExecutorNumber(conf(), SchedulerBackendUtils.DEFAULT_NUMBER_EXECUTORS());
     capacity = new Capacity(conf(), provider, initialExecutors);
     // Go through the base class, which applies later requests relative to this total.

@@ -174,6 +174,11 @@ final class FleetManager implements Fleet.Driver {
     }
   }
 
+  /** Aborts the jobs that need this group's executors, and later jobs until the group's failure is cleared. */
+  void abort(Group group, String reason) {
+    monitor.abort(group, reason);
+  }
+
   /** Aborts the jobs that need executors of a failed group. */
   void abortUnschedulableJobs() {
     monitor.abortUnschedulableJobs();

@@ -123,7 +123,7 @@ final class GroupMonitor {
       if (reason.isEmpty()) {
         // Nothing blocks executors any longer, or none are requested, so let the next job try again.
         group.loggedPendingReason = "";
-        group.failure = null;
+        group.failure = group.poolFailure;
       }
     }
   }

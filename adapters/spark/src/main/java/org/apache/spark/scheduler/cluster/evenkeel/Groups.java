@@ -25,6 +25,8 @@ final class Groups {
     volatile boolean inBackoff;
     /** The reason why the group cannot get any executors, or null. */
     volatile String failure;
+    /** The failure that {@link PoolQueue} has set and will clear, or null. */
+    String poolFailure;
     /** The reason why the group is below its target, as last observed and as last logged. */
     String lastPendingReason = "";
     String loggedPendingReason = "";

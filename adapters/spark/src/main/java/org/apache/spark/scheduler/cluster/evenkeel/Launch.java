@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
+import org.apache.spark.SparkException;
 import org.apache.spark.resource.ResourceProfile;
 import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
 import org.apache.spark.util.Utils;
@@ -33,6 +34,14 @@ final class Launch {
 
   String host() {
     return conf.get("spark.driver.host");
+  }
+
+  /** Fails if the driver advertises the name of its pod, which is Spark's default and is unknown to other pods. */
+  void checkHostIsResolvable() throws SparkException {
+    if (System.getenv("KUBERNETES_SERVICE_HOST") != null && host().equals(System.getenv("HOSTNAME"))) {
+      throw new SparkException("Executors cannot resolve the driver's pod name " + host()
+          + ": add --conf spark.driver.host=$(hostname -i | cut -d' ' -f1), with [] around an IPv6 address");
+    }
   }
 
   /** Returns the RPC URL at which executors register. */

@@ -45,10 +45,7 @@ final class PodExecutors implements ExecutorProvider {
   PodExecutors(Launch launch, String binary) throws SparkException {
     this.launch = launch;
     this.binary = binary;
-    if (System.getenv("KUBERNETES_SERVICE_HOST") != null && launch.host().equals(System.getenv("HOSTNAME"))) {
-      throw new SparkException("Executors cannot resolve the driver's pod name " + launch.host()
-          + ": add --conf spark.driver.host=$(hostname -i | cut -d' ' -f1), with [] around an IPv6 address");
-    }
+    launch.checkHostIsResolvable();
   }
 
   @Override

@@ -5,6 +5,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.apache.spark.SparkException;
+import org.apache.spark.package$;
 import org.apache.spark.resource.ResourceProfile;
 
 /**
@@ -12,19 +16,41 @@ import org.apache.spark.resource.ResourceProfile;
  * executor's output and exits when the executor does.
  */
 final class PoolExecutors extends LocalExecutors {
+  private static final Pattern LOOPBACK_URL = Pattern.compile("(\\w+://)?(localhost|127\\.[\\d.]+|\\[::1])([:/].*)?");
+
   private final List<String> hireCommand = new ArrayList<>();
 
   /** {@code pool} is the pool's name or URL, and {@code binary} is the path of {@code evenkeel}. */
-  PoolExecutors(Launch launch, Path dir, String binary, String pool) {
+  PoolExecutors(Launch launch, Path dir, String binary, String pool) throws SparkException {
     super(launch, dir);
-    hireCommand.addAll(List.of(binary, "hire", pool));
+    // A plain name refers to a pool that this user runs.
+    if (pool.contains(":")) {
+      if (!LOOPBACK_URL.matcher(pool).matches()) {
+        launch.checkHostIsResolvable();
+      }
+      DriverIsolation.apply(launch.sc);
+    }
+    hireCommand.addAll(List.of(binary, "hire", pool, "--wait-for-pool"));
     String group = launch.conf.get("spark.evenkeel.pool.group", "");
     if (!group.isEmpty()) {
       hireCommand.add("--group=" + group);
     }
-    String token = launch.conf.get("spark.evenkeel.pool.token.file", "");
-    if (!token.isEmpty()) {
-      hireCommand.add("--token-file=" + Path.of(token.replaceFirst("^~(?=/)", System.getProperty("user.home"))).toAbsolutePath());
+    addFile("--token-file", "spark.evenkeel.pool.token.file");
+    addFile("--ca-file", "spark.evenkeel.pool.ca.file");
+    if (launch.conf.getBoolean("spark.evenkeel.pool.checkVersions", true)) {
+      versions().forEach((name, version) -> hireCommand.add("--require=" + name + "=" + version));
+    }
+  }
+
+  /** Returns the versions that a driver and its executors must share. Spark's messages can change in any release. */
+  static Map<String, String> versions() {
+    return new TreeMap<>(Map.of("runtime", "spark", "spark", package$.MODULE$.SPARK_VERSION()));
+  }
+
+  private void addFile(String flag, String setting) {
+    String file = launch.conf.get(setting, "");
+    if (!file.isEmpty()) {
+      hireCommand.add(flag + "=" + Path.of(file.replaceFirst("^~(?=/)", System.getProperty("user.home"))).toAbsolutePath());
     }
   }
 

@@ -1,20 +1,11 @@
 package org.apache.spark.scheduler.cluster.evenkeel;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.lang.reflect.Field;
-import java.net.HttpURLConnection;
-import java.net.Proxy;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.apache.spark.executor.CoarseGrainedExecutorBackend;
 import org.apache.spark.util.Utils$;
 
@@ -24,13 +15,6 @@ import org.apache.spark.util.Utils$;
  * --}, and the arguments of the Spark executor.
  */
 public final class Standby {
-  /** The pool sends a keep-alive every 15 s. */
-  private static final Duration READ_TIMEOUT = Duration.ofSeconds(45);
-  /** The executor exits after this long without contact with its pool. */
-  private static final Duration MAX_DISCONNECTED = Duration.ofMinutes(10);
-  /** HTTP status codes for which retrying does not help. */
-  private static final Set<Integer> PERMANENT_ERRORS = Set.of(401, 403, 409);
-
   /** Held in a static field so that the Python process lives as long as this JVM. */
   private static WarmPython python;
 
@@ -39,18 +23,18 @@ public final class Standby {
   /** Preloads Spark and the given Python modules, waits to be hired, and runs the executor. */
   public static void main(String[] modules) throws IOException, InterruptedException, ReflectiveOperationException {
     Map<String, String> environment = mutableEnvironment();
-    String url = environment.get("EVENKEEL_URL");
-    if (url == null) {
-      throw new IOException("EVENKEEL_URL is not set: this is the command of a group with pool: true, and needs --advertise");
-    }
+    StandbyClient pool = new StandbyClient(environment);
     // Clear the properties set by spark-submit, which do not belong to the client's application.
     System.getProperties().keySet().removeIf(name -> name.toString().matches("spark\\.(app\\..*|master|jars|submit\\..*|driver\\..*)"));
     python = new WarmPython(modules);
+    // Java ignores TMPDIR, which the pool removes with the executor. Spark's block and download directories must be in it.
+    if (!environment.getOrDefault("TMPDIR", "").isEmpty()) {
+      System.setProperty("java.io.tmpdir", environment.get("TMPDIR"));
+    }
     Warmup.main(new String[0]);
     Utils$.MODULE$.clearLocalRootDirs();
     python.await();
-    URI standby = URI.create(url.replaceAll("/+$", "") + "/v1/executors/" + environment.get("EVENKEEL_EXECUTOR_ID") + "/standby");
-    JsonNode assignment = awaitAssignment(standby, environment.remove("EVENKEEL_EXECUTOR_TOKEN"));
+    JsonNode assignment = pool.awaitAssignment();
     assignment.path("env").fields().forEachRemaining(variable -> environment.put(variable.getKey(), variable.getValue().asText()));
     python.configure(environment);
     List<String> args = new ArrayList<>();
@@ -73,41 +57,5 @@ public final class Standby {
     Field inner = System.getenv().getClass().getDeclaredField("m");
     inner.setAccessible(true);
     return (Map<String, String>) inner.get(System.getenv());
-  }
-
-  /** Waits until a client hires this executor, and returns the client's arguments and environment variables. */
-  private static JsonNode awaitAssignment(URI standby, String token) throws IOException, InterruptedException {
-    ObjectMapper json = new ObjectMapper();
-    json.readTree("{\"args\": [\"warm up the parser\"]}");
-    long lastContact = System.nanoTime();
-    String lastError = "";
-    while (System.nanoTime() - lastContact < MAX_DISCONNECTED.toNanos()) {
-      HttpURLConnection connection = (HttpURLConnection) standby.toURL().openConnection(Proxy.NO_PROXY);
-      connection.setRequestMethod("POST");
-      connection.setConnectTimeout((int) READ_TIMEOUT.toMillis());
-      connection.setReadTimeout((int) READ_TIMEOUT.toMillis());
-      if (token != null) {
-        connection.setRequestProperty("Authorization", "Bearer " + token);
-      }
-      try {
-        lastError = "HTTP " + connection.getResponseCode() + " " + connection.getResponseMessage();
-        if (PERMANENT_ERRORS.contains(connection.getResponseCode())) {
-          break;
-        }
-        BufferedReader lines = new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.UTF_8));
-        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-          lastContact = System.nanoTime();
-          if (!line.isBlank()) {
-            return json.readTree(line);
-          }
-        }
-      } catch (IOException error) {
-        lastError = error.toString();
-      } finally {
-        connection.disconnect();
-      }
-      Thread.sleep(1000);
-    }
-    throw new IOException("Cannot register this executor with the pool at " + standby + ": " + lastError);
   }
 }
