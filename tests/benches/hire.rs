@@ -1,6 +1,6 @@
 //! Measures how quickly many executors of a pool are hired and connect to the client program. The
 //! pods are on a real control plane, and a task in this process stands in for each. Run with `cargo
-//! bench -p evenkeel-tests --bench hire -- 1000`.
+//! bench -p evenkeel-tests --bench hire -- [EXECUTORS [ROUNDS]]`.
 
 use evenkeel_tests::{
     control_plane::{ControlPlane, assets, missing_message},
@@ -21,7 +21,6 @@ use tokio::{
     time::sleep,
 };
 
-const ROUNDS: usize = 3;
 const TOKEN: &str = "bench";
 
 #[tokio::main]
@@ -38,12 +37,13 @@ async fn main() -> io::Result<ExitCode> {
     let files = getrlimit(Resource::Nofile);
     let current = files.maximum;
     setrlimit(Resource::Nofile, Rlimit { current, ..files })?;
-    let size = std::env::args().find_map(|arg| arg.parse().ok());
-    measure(size.unwrap_or(1000)).await?;
+    let mut numbers = std::env::args().filter_map(|arg| arg.parse().ok());
+    let (size, rounds) = (numbers.next(), numbers.next());
+    measure(size.unwrap_or(1000), rounds.unwrap_or(5)).await?;
     Ok(ExitCode::SUCCESS)
 }
 
-async fn measure(size: usize) -> io::Result<()> {
+async fn measure(size: usize, rounds: usize) -> io::Result<()> {
     let plane = ControlPlane::builder()
         .scheduler(true)
         .controller_manager(true);
@@ -81,7 +81,7 @@ async fn measure(size: usize) -> io::Result<()> {
             }
         }
     });
-    for round in 1..=ROUNDS {
+    for round in 1..=rounds {
         full.recv().await.expect("the pool fills");
         let program = TcpSocket::new_v4()?;
         program.bind(([127, 0, 0, 1], 0).into())?;
