@@ -5,6 +5,7 @@
 # It needs `python` with dask-evenkeel and `spark-submit` on PATH, and the plug-in's jar; remove the group that you don't need.
 fleet: warm
 cluster: process
+shutdown: delete   # Ctrl-C also ends hired executors; with `leave`, they survive a restart of the driver
 
 config:
   on_max_failures: back_off   # a group whose executors can't start does not halt the other
