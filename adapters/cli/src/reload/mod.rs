@@ -12,7 +12,7 @@ use crate::{
         watch::{FileSnapshot, Observation, Poller},
         work_dirs::WorkDirs,
     },
-    run::owner::owner,
+    run::{owner::owner, serve::check_workers_can_report},
 };
 use evenkeel::{
     Handle,
@@ -70,6 +70,8 @@ pub struct Reloader {
     overrides: Overrides,
     /// Whether the executors are garbage-collected with the pod that this process runs in.
     owned_by_driver: bool,
+    /// Whether the run was started with `--listen`.
+    has_listen_address: bool,
     start_time: Instant,
     /// The current time limit of the run.
     run_for: Option<Span>,
@@ -108,7 +110,10 @@ impl Reloader {
             namespace: args.kube.namespace.is_some(),
             run_for: args.run_for,
         };
-        Self::new(args.file.clone(), overrides, first, observations)
+        Self {
+            has_listen_address: args.listen.is_some(),
+            ..Self::new(args.file.clone(), overrides, first, observations)
+        }
     }
 
     fn new(
@@ -125,6 +130,7 @@ impl Reloader {
             initial_keys: first.keys.clone(),
             overrides,
             owned_by_driver: owner(&first.file) == Ok(Owner::Driver),
+            has_listen_address: false,
             start_time: Instant::now(),
             run_for: overrides.run_for.or(first.file.run_for),
             last: first,
@@ -331,8 +337,8 @@ impl Reloader {
     /// keys that require a restart.
     ///
     /// # Errors
-    /// Fails if the file describes a different fleet, or if its shutdown policy conflicts with the
-    /// executors' owner.
+    /// Fails if the file describes a different fleet, if its shutdown policy conflicts with the
+    /// executors' owner, or if its workers could not report.
     fn check_compatible(&self, new: &FleetFile, immutable: &[&str]) -> Result<(), String> {
         let identity_changes: Vec<&str> = IDENTITY_KEYS
             .into_iter()
@@ -349,6 +355,7 @@ impl Reloader {
                 "`shutdown: leave` requires a restart with `owner: none` under `config`: {reason}"
             ));
         }
+        check_workers_can_report(new, self.has_listen_address)?;
         owner(new).map(drop)
     }
 
@@ -597,6 +604,21 @@ mod tests {
             }
         }
         assert_eq!(drained, 1);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn self_reporting_group_needs_a_listen_address() {
+        let text = "fleet: f\ncluster: kube\ngroups: {a: {target: 0, image: i}}\n";
+        let (fleet, mut reloader, _) = start_from(text);
+        let text = text.replace("i}}", "i}, b: {image: i, self_reporting: true}}");
+        let edit = reloader.apply(&fleet.handle, Ok(Version::from_text(&text)));
+        assert!(
+            edit.messages.is_empty() && edit.warnings[0].contains("--listen"),
+            "{edit:?}"
+        );
+        reloader.has_listen_address = true;
+        let edit = reloader.apply(&fleet.handle, Ok(Version::from_text(&text)));
+        assert!(edit.messages[0].ends_with("groups.b (new)"), "{edit:?}");
     }
 
     #[tokio::test(start_paused = true)]

@@ -172,7 +172,7 @@ fn count_pools(file: &FleetFile) -> usize {
 
 /// Raises the open-file limit, because each pool executor and each client needs a connection. If
 /// that fails, new connections wait until others close.
-fn raise_nofile_limit() {
+pub fn raise_nofile_limit() {
     let files = getrlimit(Resource::Nofile);
     let limit = files
         .maximum
@@ -181,16 +181,22 @@ fn raise_nofile_limit() {
     let _ = setrlimit(Resource::Nofile, Rlimit { current, ..files });
 }
 
-/// Returns the address to listen on: `--listen`, or a free loopback port if a pool needs one.
-fn listen_address(args: &RunArgs, file: &FleetFile) -> Result<Option<SocketAddr>, CliError> {
-    // The address must be fixed, because workers keep it across restarts of the driver.
+/// Fails if `file` has self-reporting workers and the run has no `--listen` address. The address must
+/// be fixed, because workers keep it across restarts of the driver.
+pub fn check_workers_can_report(file: &FleetFile, has_listen_address: bool) -> Result<(), String> {
     let mut groups = file.groups.keys();
     let has_workers = groups.any(|group| file.config.self_reporting(group).is_some());
-    if has_workers && args.listen.is_none() && file.cluster != ClusterKind::Fake {
+    if has_workers && !has_listen_address && file.cluster != ClusterKind::Fake {
         let reason = "self_reporting workers connect to the control API; pass --listen and, for \
                       pods, --advertise and --token-file";
-        return Err(reason.into());
+        return Err(reason.to_owned());
     }
+    Ok(())
+}
+
+/// Returns the address to listen on: `--listen`, or a free loopback port if a pool needs one.
+fn listen_address(args: &RunArgs, file: &FleetFile) -> Result<Option<SocketAddr>, CliError> {
+    check_workers_can_report(file, args.listen.is_some())?;
     let pools = count_pools(file);
     if args.listen.is_some() || pools == 0 {
         return Ok(args.listen);
