@@ -90,12 +90,7 @@ impl Builder {
         plane.start_etcd();
         plane.start_api_server().await;
         if self.controller_manager {
-            let key = plane.path("service-accounts.key");
-            let key = format!("--service-account-private-key-file={}", key.display());
-            plane.start_client(
-                "kube-controller-manager",
-                &["--leader-elect=false", "--secure-port=0", &key],
-            );
+            plane.start_controller_manager(&[]);
         }
         if self.scheduler {
             let flags = [
@@ -483,6 +478,15 @@ impl ControlPlane {
                 "--unsafe-no-fsync".to_owned(),
             ],
         ));
+    }
+
+    /// Starts kube-controller-manager with additional `flags`. Its garbage collector knows the custom
+    /// resources that exist by now; it takes up to 30 seconds to discover later ones.
+    pub fn start_controller_manager(&mut self, flags: &[&str]) {
+        let key = self.path("service-accounts.key");
+        let key = format!("--service-account-private-key-file={}", key.display());
+        let common = ["--leader-elect=false", "--secure-port=0", &key];
+        self.start_client("kube-controller-manager", &[&common, flags].concat());
     }
 
     fn start_client(&mut self, program: &str, flags: &[&str]) {

@@ -4,7 +4,7 @@ use crate::{
     args::{KubeArgs, parse_address},
     exit::{CliError, Exit},
     print,
-    run::bind,
+    run::{bind, metrics::Metrics, serve},
     runtime::runtime,
     spark::document::Document,
 };
@@ -66,6 +66,9 @@ pub struct Args {
     /// URL at which workers reach the --listen address; it must outlast the operator's restarts
     #[arg(long, value_name = "URL", requires = "listen")]
     advertise: Option<String>,
+    /// Serve only /metrics on this address, without a token, e.g. [::]:7371
+    #[arg(long, value_name = "ADDRESS:PORT", value_parser = parse_address)]
+    metrics_listen: Option<SocketAddr>,
 }
 
 /// Prints the CustomResourceDefinition of `Fleet`.
@@ -91,6 +94,7 @@ pub fn operator(args: &Args) -> Result<Exit, CliError> {
                 _ = terminate.recv() => {}
             }
         };
+        serve::raise_nofile_limit();
         let listen = |address| {
             bind::listen(address).map_err(|reason| format!("--listen {address}: {reason}"))
         };
@@ -105,6 +109,11 @@ pub fn operator(args: &Args) -> Result<Exit, CliError> {
         let cluster = cluster.map_err(|error| error.to_string())?;
         let mut options = Options::default();
         options.all_namespaces = args.all_namespaces;
+        if let Some(address) = args.metrics_listen {
+            serve::start_metrics_server(address)?;
+            options.on_fleet_removed =
+                Some(|namespace, name| Metrics::global().remove_fleet(namespace, name));
+        }
         let url = args.advertise.as_deref();
         options.url = url.map(|url| url.trim_end_matches('/').to_owned());
         match operator::run(cluster, listener, options, stop).await {

@@ -50,6 +50,7 @@ spec:
                 type: string
               maxPending:
                 description: "Maximum workers that are requested, created or pending. Takes a whole number, or none. Default: none."
+                nullable: true
                 x-kubernetes-int-or-string: true
               probe:
                 description: "For workers that cannot report: an HTTP endpoint that responds with the text busy or idle. It is polled every 5 seconds. No response counts as busy."
@@ -60,9 +61,9 @@ spec:
                     pattern: "^/"
                     type: string
                   port:
-                    maximum: 65535
+                    maximum: 65535.0
                     description: "The pod's port."
-                    minimum: 1
+                    minimum: 1.0
                     type: integer
                 required:
                 - port
@@ -71,11 +72,11 @@ spec:
                 description: "Whether Cluster Autoscaler and Karpenter may evict only idle workers. Takes true or false. Default: false."
                 type: boolean
               replicas:
-                maximum: 1073741824
+                maximum: 1073741824.0
                 default: 1
                 description: "Desired number of workers. Busy workers above it stay until they are idle."
                 format: int32
-                minimum: 0
+                minimum: 0.0
                 type: integer
               roll:
                 description: "How rollouts replace workers."
@@ -85,11 +86,11 @@ spec:
                     type: string
                   maxSurge:
                     description: "Maximum workers above the target. 0 requires maxUnavailable. Takes a whole number. Default: 1."
-                    minimum: 0
+                    minimum: 0.0
                     type: integer
                   maxUnavailable:
                     description: "Maximum workers below the target, for groups without spare quota or capacity. Takes a whole number. Default: 0."
-                    minimum: 0
+                    minimum: 0.0
                     type: integer
                   progressTimeout:
                     description: "Time without progress after which a rollout is reported as stalled. Takes a duration, not 0, or never. Default: 10m."
@@ -137,8 +138,8 @@ spec:
                       description: "Ready, Reconciling, Stalled or Reporting."
                       type: string
                   required:
-                  - type
                   - status
+                  - type
                   type: object
                 type: array
                 x-kubernetes-list-map-keys:
@@ -151,6 +152,25 @@ spec:
               observedGeneration:
                 description: "The generation that this status describes."
                 type: integer
+              probedTemplates:
+                additionalProperties:
+                  description: "For workers that cannot report: an HTTP endpoint that responds with the text busy or idle. It is polled every 5 seconds. No response counts as busy."
+                  properties:
+                    path:
+                      default: /
+                      description: "The path to request."
+                      pattern: "^/"
+                      type: string
+                    port:
+                      maximum: 65535.0
+                      description: "The pod's port."
+                      minimum: 1.0
+                      type: integer
+                  required:
+                  - port
+                  type: object
+                description: "The probe to which the workers of each template respond, by the template's hash. Outdated workers keep it when spec.probe changes."
+                type: object
               readyReplicas:
                 description: "Workers that have reported, or that run a template whose workers don't report. Pod readiness counts only during a rollout."
                 type: integer
@@ -171,6 +191,7 @@ spec:
             type: object
         required:
         - spec
+        title: Fleet
         type: object
         x-kubernetes-validations:
         - message: "the name must be a DNS label of at most 40 characters that begins with a letter"

@@ -6,7 +6,8 @@ use crate::{Handle, lock::lock, token::ExecutorTokens};
 use axum::{
     Router,
     extract::{ConnectInfo, Path, State},
-    http::{HeaderMap, StatusCode, Uri, header},
+    http::{HeaderMap, HeaderValue, StatusCode, Uri, header},
+    middleware::map_response,
     response::Response,
     routing::{get, post},
 };
@@ -18,12 +19,15 @@ use std::{
         Arc, Mutex, Weak,
         atomic::{AtomicBool, Ordering::Relaxed},
     },
+    time::Duration,
 };
-use tokio::{net::TcpListener, sync::Semaphore};
+use tokio::{net::TcpListener, sync::Semaphore, time::timeout};
 
 /// Maximum number of reports of one fleet that are processed at a time. It keeps a flood from one
-/// fleet's workers from taking the connection slots of all others.
-const MAX_REPORTS_PER_FLEET: usize = 32;
+/// fleet's workers from taking the connection slots and the CPU time of all others.
+const MAX_REPORTS_PER_FLEET: usize = 8;
+/// How long a report waits for its turn before it is refused.
+const MAX_QUEUE_TIME: Duration = Duration::from_secs(2);
 
 /// The receiver of one fleet's reports.
 pub(crate) struct Endpoint {
@@ -93,9 +97,18 @@ pub(crate) async fn serve(listener: TcpListener, registry: Arc<Registry>) -> io:
         .route("/healthz", get(async || "ok\n"))
         .route("/readyz", get(ready))
         .fallback(async || Problem::not_found("the operator serves only the reports of workers"))
+        .layer(map_response(close_connection))
         .with_state(registry);
     let router = router.into_make_service_with_connect_info::<Peer>();
     axum::serve(LimitedListener::new(listener), router).await
+}
+
+/// Ends the connection after each response, so that the number of workers is not limited by the
+/// number of open connections.
+async fn close_connection(mut response: Response) -> Response {
+    let close = HeaderValue::from_static("close");
+    response.headers_mut().insert(header::CONNECTION, close);
+    response
 }
 
 fn unavailable(reason: &str) -> Problem {
@@ -123,7 +136,8 @@ async fn report(
         return Err(Problem::new(StatusCode::FORBIDDEN, reason));
     }
     let overloaded = || unavailable("too many reports are in progress; try again later");
-    let _permit = endpoint.reports.try_acquire().map_err(|_| overloaded())?;
+    let permit = timeout(MAX_QUEUE_TIME, endpoint.reports.acquire()).await;
+    let _permit = permit.map_err(|_| overloaded())?;
     let active = peer.slot.begin_request(Client::Executor(executor));
     let _active = active.ok_or_else(overloaded)?;
     lock(&endpoint.reporters).insert(executor);

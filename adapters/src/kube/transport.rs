@@ -122,6 +122,12 @@ impl Response {
         Ok(None)
     }
 
+    /// Returns the unread body of a response to a request that did not allow compression.
+    #[cfg(feature = "operator")]
+    pub(super) fn into_body(self) -> Body {
+        self.body
+    }
+
     /// Reads the whole body, up to `MAX_BODY_BYTES`.
     pub(super) async fn bytes(mut self) -> Result<Bytes, TransportError> {
         let mut body = BytesMut::new();

@@ -1,8 +1,8 @@
 //! Reads and scales a Fleet through the API server, for the command line.
 
 use super::{
-    resource::{Resource, collection},
-    status::{INVALID_SPEC, STALLED, Status},
+    resource::{Lenient, path},
+    status::{INVALID_SPEC, STALLED},
 };
 use crate::{
     kube::{
@@ -12,8 +12,8 @@ use crate::{
     port::Cluster,
     status::{FleetStatus, ProblemView},
 };
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, de::IgnoredAny};
+use serde_json::{Value, json};
 use std::sync::Arc;
 
 /// Why a request for a Fleet has failed.
@@ -51,14 +51,14 @@ impl FleetClient {
     /// Fails if the Fleet cannot be read.
     pub async fn status(&self) -> Result<FleetStatus, FleetClientError> {
         let object = self.objects.get(&self.path()).await;
-        let object = object.map_err(|error| self.error(error))?;
-        let resource = Resource::deserialize(&object).unwrap_or_default();
-        let status = Status::parse(&resource.status);
+        let Lenient(resource) = object.map_err(|error| self.error(error))?;
+        let generation = resource.generation();
+        let status = resource.status.unwrap_or_default();
         let mut fleet = FleetStatus::deserialize(&status.details).unwrap_or_default();
         fleet.fleet = self.name.as_str().into();
         let invalid = status.condition(STALLED);
         let (problem, message, remedy) = match invalid.filter(|it| it.reason == INVALID_SPEC) {
-            _ if status.observed_generation != resource.metadata.generation => (
+            _ if status.observed_generation != generation => (
                 "not_observed",
                 "the operator has not applied the latest spec yet",
                 "check that an operator runs for this namespace",
@@ -85,7 +85,7 @@ impl FleetClient {
     /// Fails if the subresource cannot be read.
     pub async fn replicas(&self) -> Result<u64, FleetClientError> {
         let scale = self.objects.get(&format!("{}/scale", self.path())).await;
-        let scale = scale.map_err(|error| self.error(error))?;
+        let scale: Value = scale.map_err(|error| self.error(error))?;
         // The server omits a zero.
         Ok(scale["spec"]["replicas"].as_u64().unwrap_or(0))
     }
@@ -98,11 +98,13 @@ impl FleetClient {
         let path = format!("{}/scale", self.path());
         let patch = json!({"spec": {"replicas": replicas}});
         let result = self.objects.patch(&path, &patch).await;
-        result.map(drop).map_err(|error| self.error(error))
+        result
+            .map(|IgnoredAny| ())
+            .map_err(|error| self.error(error))
     }
 
     fn path(&self) -> String {
-        format!("{}/{}", collection(Some(&self.namespace)), self.name)
+        path(&(self.namespace.clone(), self.name.clone()))
     }
 
     fn error(&self, ObjectError { code, message }: ObjectError) -> FleetClientError {

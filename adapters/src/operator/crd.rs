@@ -1,65 +1,43 @@
-//! The CustomResourceDefinition of `Fleet`. The settings come from the table of fleet-file keys.
+//! The schema of the `Fleet` resource. The settings come from the table of fleet-file keys.
 
 use super::{
-    resource::{API_GROUP, KIND, VERSION},
+    resource::FleetResource,
     settings::{settings, with_spec_names},
 };
 use crate::file::keys::Key;
 use evenkeel_core::types::ID_PART_MAX;
+use kube::CustomResourceExt;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Value, json};
+use std::borrow::Cow;
 
 /// Returns the CustomResourceDefinition.
 #[must_use]
 pub fn definition() -> Value {
-    let column =
-        |name: &str, kind: &str, path: &str| json!({"name": name, "type": kind, "jsonPath": path});
-    let schema = json!({
-        "type": "object",
-        "description": "A set of worker pods. Scale-in and rollouts remove only idle workers.",
-        "required": ["spec"],
-        "properties": {
-            "metadata": {"type": "object"},
-            "spec": spec_schema(),
-            "status": status_schema(),
-        },
-        "x-kubernetes-validations": [{
-            "rule": "self.metadata.name.matches('^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$')",
-            "message": "the name must be a DNS label of at most 40 characters that begins with a letter",
-        }],
-    });
-    json!({
-        "apiVersion": "apiextensions.k8s.io/v1",
-        "kind": "CustomResourceDefinition",
-        "metadata": {"name": format!("fleets.{API_GROUP}")},
-        "spec": {
-            "group": API_GROUP,
-            "scope": "Namespaced",
-            "names": {"kind": KIND, "plural": "fleets", "singular": "fleet", "shortNames": ["ekf"]},
-            "versions": [{
-                "name": VERSION,
-                "served": true,
-                "storage": true,
-                "schema": {"openAPIV3Schema": schema},
-                "subresources": {
-                    "status": {},
-                    "scale": {
-                        "specReplicasPath": ".spec.replicas",
-                        "statusReplicasPath": ".status.replicas",
-                        "labelSelectorPath": ".status.selector",
-                    },
-                },
-                "additionalPrinterColumns": [
-                    column("Desired", "integer", ".spec.replicas"),
-                    column("Current", "integer", ".status.replicas"),
-                    column("Ready", "integer", ".status.readyReplicas"),
-                    column("Up-to-date", "integer", ".status.updatedReplicas"),
-                    column("Busy", "integer", ".status.busyReplicas"),
-                    column("Status", "string", ".status.conditions[?(@.type==\"Ready\")].reason"),
-                    column("Age", "date", ".metadata.creationTimestamp"),
-                ],
+    json!(FleetResource::crd())
+}
+
+impl JsonSchema for FleetResource {
+    fn schema_name() -> Cow<'static, str> {
+        "Fleet".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({
+            "type": "object",
+            "description": "A set of worker pods. Scale-in and rollouts remove only idle workers.",
+            "required": ["spec"],
+            "properties": {
+                "metadata": {"type": "object"},
+                "spec": spec_schema(),
+                "status": status_schema(),
+            },
+            "x-kubernetes-validations": [{
+                "rule": "self.metadata.name.matches('^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$')",
+                "message": "the name must be a DNS label of at most 40 characters that begins with a letter",
             }],
-        },
-    })
+        })
+    }
 }
 
 fn field(kind: &str, description: &str) -> Value {
@@ -71,8 +49,8 @@ fn schemaless(description: &str) -> Value {
     json!({"type": "object", "description": description, "x-kubernetes-preserve-unknown-fields": true})
 }
 
-fn spec_schema() -> Value {
-    let probe = json!({
+fn probe_schema() -> Value {
+    json!({
         "type": "object",
         "description": "For workers that cannot report: an HTTP endpoint that responds with the \
             text busy or idle. It is polled every 5 seconds. No response counts as busy.",
@@ -81,7 +59,10 @@ fn spec_schema() -> Value {
             "port": {"type": "integer", "minimum": 1, "maximum": 65535, "description": "The pod's port."},
             "path": {"type": "string", "pattern": "^/", "default": "/", "description": "The path to request."},
         },
-    });
+    })
+}
+
+fn spec_schema() -> Value {
     let mut schema = json!({
         "type": "object",
         "description": "The desired state.",
@@ -94,7 +75,7 @@ fn spec_schema() -> Value {
             // A full pod schema would exceed the size limit of `kubectl apply`.
             "template": schemaless("The pod template, as in a Deployment. A change starts a rollout. \
                 A worker that exits is replaced by a new pod."),
-            "probe": probe,
+            "probe": probe_schema(),
             "roll": field("object", "How rollouts replace workers."),
         },
     });
@@ -152,6 +133,11 @@ fn status_schema() -> Value {
                 "type": "array", "items": {"type": "string"},
                 "description": "Hashes of the templates whose workers report. Silent workers of these \
                     templates count as busy, and those of other templates as idle.",
+            },
+            "probedTemplates": {
+                "type": "object", "additionalProperties": probe_schema(),
+                "description": "The probe to which the workers of each template respond, by the \
+                    template's hash. Outdated workers keep it when spec.probe changes.",
             },
             "conditions": {
                 "type": "array", "items": condition, "description": "The Fleet's conditions.",

@@ -1,24 +1,41 @@
 //! Watches the Fleet objects, and keeps one runner for each.
 
-use super::{Context, resource::Resource, runner};
-use crate::{kube::shared::objects::Objects, messages};
-use evenkeel_core::{Revision, input::WatchEnd};
-use serde::Deserialize;
+use super::{
+    Context,
+    resource::{FleetResource, Key, Lenient, collection},
+    runner,
+};
+use crate::kube::shared::objects::Objects;
+use futures::{StreamExt, TryStreamExt, future::ready};
+use kube::{
+    Api,
+    runtime::{
+        WatchStreamExt,
+        watcher::{Config, Event, watcher},
+    },
+};
+use serde::de::IgnoredAny;
 use std::{
     collections::{HashMap, HashSet},
+    pin::pin,
     sync::Arc,
     time::Duration,
 };
-use tokio::{sync::watch, task::JoinHandle, time::sleep};
+use tokio::{sync::watch, task::JoinHandle, time::timeout};
 use tracing::Instrument;
 
-const MIN_RETRY_DELAY: Duration = Duration::from_millis(500);
-const MAX_RETRY_DELAY: Duration = Duration::from_secs(10);
+/// Interval between lists. A watch does not notice that the cluster was restored from a backup.
+const RELIST_INTERVAL: Duration = Duration::from_secs(600);
+/// Duration of one watch request. It also bounds the time until a dead connection is noticed.
+const WATCH_TIMEOUT_S: u32 = 60;
+/// Number of Fleets per page of a list. Each page is buffered as a whole.
+const PAGE_SIZE: u32 = 100;
 
 /// Checks at startup that the resource is installed and may be listed.
-pub(super) async fn check_access(objects: &Objects, collection: &str) -> Result<(), String> {
-    match objects.get(&format!("{collection}?limit=1")).await {
-        Ok(_) => Ok(()),
+pub(super) async fn check_access(objects: &Objects, namespace: Option<&str>) -> Result<(), String> {
+    let path = format!("{}?limit=1", collection(namespace));
+    match objects.get(&path).await {
+        Ok(IgnoredAny) => Ok(()),
         Err(error) if error.code == Some(404) => Err(
             "the cluster has no Fleet resource; install it with `evenkeel crd | kubectl apply -f -`"
                 .to_owned(),
@@ -27,121 +44,76 @@ pub(super) async fn check_access(objects: &Objects, collection: &str) -> Result<
     }
 }
 
-/// Runs the Fleets in `collection`. Never returns.
-pub(super) async fn run(context: Arc<Context>, collection: String) {
+/// Runs the Fleets in `namespace`, or in all namespaces. Never returns.
+pub(super) async fn run(context: Arc<Context>, namespace: Option<&str>) {
+    let client = context.connection.objects().read_only_client();
+    let api = match namespace {
+        Some(namespace) => Api::namespaced(client, namespace),
+        None => Api::all(client),
+    };
     let mut fleets = Fleets {
         context,
-        collection,
         runners: HashMap::new(),
-        revision: None,
     };
-    let mut delay = MIN_RETRY_DELAY;
     loop {
-        delay = match fleets.follow().await {
-            WatchEnd::Closed => MIN_RETRY_DELAY,
-            end => {
-                if let WatchEnd::Failed(failure) = end {
-                    tracing::warn!("cannot watch Fleets: {}", messages::failure(&failure));
-                }
-                fleets.revision = None;
-                MAX_RETRY_DELAY.min(delay * 2)
-            }
-        };
-        sleep(delay).await;
+        let _ = timeout(RELIST_INTERVAL, fleets.follow(api.clone())).await;
     }
 }
 
-/// A Fleet's namespace and name.
-type Key = (String, String);
-
 struct Runner {
     /// The latest version of the Fleet. Dropping the sender stops the runner.
-    updates: Option<watch::Sender<Arc<Resource>>>,
+    updates: Option<watch::Sender<Arc<FleetResource>>>,
     task: JoinHandle<()>,
 }
 
 struct Fleets {
     context: Arc<Context>,
-    collection: String,
     runners: HashMap<Key, Runner>,
-    /// The revision from which the watch resumes, or `None` if a list is needed first.
-    revision: Option<Revision>,
-}
-
-#[derive(Deserialize)]
-struct Event {
-    r#type: String,
-    object: Resource,
-}
-
-fn key_of(fleet: &Resource) -> Key {
-    let metadata = &fleet.metadata;
-    (metadata.namespace.clone(), metadata.name.clone())
 }
 
 impl Fleets {
-    /// Lists the Fleets if necessary, and follows their changes until the watch ends.
-    async fn follow(&mut self) -> WatchEnd {
-        let connection = self.context.connection.clone();
-        let objects = connection.objects();
-        let from = match self.revision {
-            Some(revision) => Ok(revision),
-            None => self.relist(objects).await,
-        };
-        let watch = match from {
-            Ok(from) => objects.watch(&self.collection, from).await,
-            Err(end) => Err(end),
-        };
-        let mut watch = match watch {
-            Ok(watch) => watch,
-            Err(end) => return end,
-        };
-        loop {
-            let line = match watch.next_line().await {
-                Ok(line) => line,
-                Err(end) => return end,
-            };
-            let event = serde_json::from_slice::<Event>(&line);
-            let Some(event) = event.ok().filter(|event| event.r#type != "ERROR") else {
-                return WatchEnd::Expired;
-            };
-            self.revision = event.object.metadata.resource_version.parse().ok();
-            match event.r#type.as_str() {
-                "ADDED" | "MODIFIED" => self.update(event.object),
-                "DELETED" => self.stop(&key_of(&event.object)),
-                _ => self.runners.retain(|_, runner| !runner.task.is_finished()),
+    /// Lists the Fleets and follows their changes. Running fleets are not affected by errors.
+    async fn follow(&mut self, api: Api<Lenient>) {
+        let config = Config::default().timeout(WATCH_TIMEOUT_S);
+        // `Init` precedes every attempt to list, so it would reset the backoff each time.
+        let events = watcher(api, config.page_size(PAGE_SIZE));
+        let events = events.try_filter(|event| ready(!matches!(event, Event::Init)));
+        let (mut events, mut listed) = (pin!(events.default_backoff()), HashSet::new());
+        while let Some(event) = events.next().await {
+            match event {
+                Ok(Event::Init) => {}
+                Ok(Event::InitApply(Lenient(fleet))) => {
+                    listed.insert(fleet.key());
+                    self.update(fleet);
+                }
+                Ok(Event::InitDone) => {
+                    let listed = std::mem::take(&mut listed);
+                    self.runners.retain(|key, runner| {
+                        runner.updates.take_if(|_| !listed.contains(key));
+                        !runner.task.is_finished()
+                    });
+                }
+                Ok(Event::Apply(Lenient(fleet))) => self.update(fleet),
+                Ok(Event::Delete(Lenient(fleet))) => self.stop(&fleet.key()),
+                Err(error) => {
+                    // A list that fails starts again from its first page.
+                    listed.clear();
+                    tracing::warn!("cannot watch Fleets, retrying: {error}");
+                }
             }
         }
     }
 
-    async fn relist(&mut self, objects: &Objects) -> Result<Revision, WatchEnd> {
-        let (collection, mut listed) = (self.collection.clone(), HashSet::new());
-        let on_item = |item: &[u8]| match serde_json::from_slice::<Resource>(item) {
-            Ok(fleet) => {
-                listed.insert(key_of(&fleet));
-                self.update(fleet);
-            }
-            Err(error) => tracing::warn!(%error, "cannot decode a Fleet"),
-        };
-        let revision = objects.list(&collection, on_item).await;
-        let revision = revision.map_err(WatchEnd::Failed)?;
-        for (key, runner) in &mut self.runners {
-            runner.updates.take_if(|_| !listed.contains(key));
-        }
-        self.revision = Some(revision);
-        Ok(revision)
-    }
-
-    fn update(&mut self, fleet: Resource) {
-        let key = key_of(&fleet);
+    fn update(&mut self, fleet: FleetResource) {
+        let key = fleet.key();
         if fleet.metadata.deletion_timestamp.is_some() {
             return self.stop(&key);
         }
         let runner = self.runners.get(&key);
         if let Some(updates) = runner.and_then(|runner| runner.updates.as_ref()) {
-            let known = updates.borrow().metadata.clone();
-            if known.uid == fleet.metadata.uid && !updates.is_closed() {
-                if known.generation != fleet.metadata.generation {
+            let known = updates.borrow().clone();
+            if known.metadata.uid == fleet.metadata.uid && !updates.is_closed() {
+                if known.generation() != fleet.generation() {
                     updates.send_replace(Arc::new(fleet));
                 }
                 return;

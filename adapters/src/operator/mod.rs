@@ -46,6 +46,9 @@ pub struct Options {
     pub all_namespaces: bool,
     /// The URL at which workers reach the operator's listener.
     pub url: Option<String>,
+    /// Called with the namespace and the name of a Fleet that is gone, so that its metrics can be
+    /// removed. The `metrics` facade has no way to do that.
+    pub on_fleet_removed: Option<fn(&str, &str)>,
 }
 
 /// Why the operator has stopped.
@@ -86,10 +89,10 @@ pub async fn run(
     let mut leader = Leader::new(&cluster);
     let namespace = cluster.namespace().to_owned();
     let connection = SharedConnection::new(Arc::new(cluster), options.all_namespaces);
-    let collection = resource::collection((!options.all_namespaces).then_some(&namespace));
+    let scope = (!options.all_namespaces).then(|| namespace.clone());
     let (objects, mut stop) = (connection.objects(), pin!(stop));
     let setup = async {
-        fleets::check_access(objects, &collection).await?;
+        fleets::check_access(objects, scope.as_deref()).await?;
         token_key::load(objects, &namespace).await
     };
     let token_key = tokio::select! {
@@ -112,7 +115,7 @@ pub async fn run(
         context.registry.set_leading();
         tokio::select! {
             () = leader.hold() => {}
-            () = fleets::run(context.clone(), collection) => {}
+            () = fleets::run(context.clone(), scope.as_deref()) => {}
         }
     };
     // Holding the future keeps the fleets alive until the term has ended. They then can't release

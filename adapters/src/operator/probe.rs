@@ -1,10 +1,10 @@
 //! Asks a worker that cannot report whether it is busy, with an HTTP request to its pod.
 
 use bytes::Bytes;
-use http::{Request, header, uri::PathAndQuery};
+use http::{Request, Uri, header, uri::PathAndQuery};
 use http_body_util::{BodyExt, Empty, Limited};
 use hyper_util::{client::legacy::Client, rt::TokioExecutor};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::{
     net::{IpAddr, SocketAddr},
@@ -24,7 +24,7 @@ pub(super) enum Activity {
 }
 
 /// The `probe` of a Fleet. It has no host, so it can only reach the Fleet's own pods.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Probe {
     port: NonZeroU16,
     path: String,
@@ -42,7 +42,8 @@ impl Probe {
     /// Polls the pod at `ip`. Returns `None` unless it responds with `busy` or `idle` in time.
     pub async fn poll(&self, ip: IpAddr) -> Option<Activity> {
         let address = SocketAddr::new(ip, self.port.get());
-        let request = Request::get(format!("http://{address}{}", self.path));
+        let uri = Uri::builder().scheme("http").authority(address.to_string());
+        let request = Request::get(uri.path_and_query(&*self.path).build().ok()?);
         let request = request.header(header::CONNECTION, "close");
         let request = request.body(Empty::<Bytes>::new()).ok()?;
         let exchange = async {

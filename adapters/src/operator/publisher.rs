@@ -3,11 +3,12 @@
 
 use super::{
     Context,
-    resource::{Metadata, Resource},
+    resource::{self, FleetResource, Key},
     status::{INVALID_SPEC, Observation, READY, STALLED, Status},
 };
 use crate::kube::events::EventWriter;
 use jiff::Timestamp;
+use serde::de::IgnoredAny;
 use serde_json::json;
 use std::sync::Arc;
 use tokio::sync::mpsc;
@@ -17,24 +18,25 @@ const MAX_NOTE_CHARS: usize = 256;
 
 pub(super) struct Publisher {
     context: Arc<Context>,
-    metadata: Metadata,
+    key: Key,
+    uid: String,
     events: EventWriter,
     /// The status as it is stored in the cluster.
     pub stored: Status,
 }
 
 impl Publisher {
-    pub fn new(context: Arc<Context>, fleet: &Resource) -> Self {
-        let metadata = fleet.metadata.clone();
-        let connection = &context.connection;
-        let cluster = connection.cluster(&metadata.namespace, &metadata.name);
+    pub fn new(context: Arc<Context>, fleet: &FleetResource) -> Self {
+        let (key, owner) = (fleet.key(), fleet.owner_reference());
+        let cluster = context.connection.cluster(&key.0, &key.1);
         // The reporter logs a warning if Events are forbidden.
         let (warnings, _) = mpsc::channel(1);
         Self {
-            events: EventWriter::new(cluster.direct(), Some(metadata.owner_reference()), warnings),
-            stored: Status::parse(&fleet.status),
+            uid: owner.uid.clone(),
+            events: EventWriter::new(cluster.direct(), Some(owner), warnings),
+            stored: fleet.status.clone().unwrap_or_default(),
             context,
-            metadata,
+            key,
         }
     }
 
@@ -45,7 +47,7 @@ impl Publisher {
         observation: Option<Observation>,
         error: Option<&str>,
     ) -> bool {
-        let (fleet, now) = ((&*self.metadata.name, generation), Timestamp::now());
+        let (fleet, now) = ((&*self.key.1, generation), Timestamp::now());
         let status = self
             .stored
             .next(fleet, observation, error, &format!("{now:.0}"));
@@ -56,11 +58,12 @@ impl Publisher {
             return false;
         }
         let patch = json!([
-            {"op": "test", "path": "/metadata/uid", "value": self.metadata.uid},
+            {"op": "test", "path": "/metadata/uid", "value": self.uid},
             {"op": "add", "path": "/status", "value": status},
         ]);
-        let path = format!("{}/status", self.metadata.path());
-        if let Err(error) = self.context.connection.objects().patch(&path, &patch).await {
+        let path = format!("{}/status", resource::path(&self.key));
+        let objects = self.context.connection.objects();
+        if let Err(error) = objects.patch::<IgnoredAny>(&path, &patch).await {
             // A Fleet that was just deleted is not worth a warning.
             if error.code != Some(404) {
                 tracing::warn!("cannot write the Fleet's status: {error}");

@@ -1,52 +1,185 @@
-//! A `Fleet` object as the API server sends it.
+//! The `Fleet` custom resource. Its schema is in [`crd`](super::crd).
 
+use super::status::Status;
 use crate::api::pod::OwnerReference;
-use serde::Deserialize;
-use serde_json::Value;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
+use kube::{CustomResource, Resource, ResourceExt, core::NamespaceResourceScope};
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use std::borrow::Cow;
 
-pub(super) const API_GROUP: &str = "evenkeel.dev";
-pub(super) const VERSION: &str = "v1alpha1";
-pub(super) const KIND: &str = "Fleet";
+/// A Fleet's spec. It stays undecoded until the Fleet's own runner validates it, so that an invalid
+/// spec cannot fail a list or a watch.
+#[derive(Clone, CustomResource, Debug, Default, Deserialize, Serialize)]
+#[kube(
+    group = "evenkeel.dev",
+    version = "v1alpha1",
+    kind = "Fleet",
+    root = "FleetResource",
+    shortname = "ekf",
+    namespaced,
+    schema = "manual",
+    status = "Status",
+    scale(
+        spec_replicas_path = ".spec.replicas",
+        status_replicas_path = ".status.replicas",
+        label_selector_path = ".status.selector"
+    ),
+    printcolumn(name = "Desired", type_ = "integer", json_path = ".spec.replicas"),
+    printcolumn(name = "Current", type_ = "integer", json_path = ".status.replicas"),
+    printcolumn(name = "Ready", type_ = "integer", json_path = ".status.readyReplicas"),
+    printcolumn(
+        name = "Up-to-date",
+        type_ = "integer",
+        json_path = ".status.updatedReplicas"
+    ),
+    printcolumn(name = "Busy", type_ = "integer", json_path = ".status.busyReplicas"),
+    printcolumn(
+        name = "Status",
+        type_ = "string",
+        json_path = ".status.conditions[?(@.type==\"Ready\")].reason"
+    ),
+    printcolumn(
+        name = "Age",
+        type_ = "date",
+        json_path = ".metadata.creationTimestamp"
+    )
+)]
+pub(super) struct FleetSpec(pub Box<RawValue>);
+
+/// A Fleet's namespace and name.
+pub(super) type Key = (String, String);
 
 /// Returns the path of the Fleets in a namespace, or in all namespaces.
 pub(super) fn collection(namespace: Option<&str>) -> String {
-    match namespace {
-        Some(namespace) => format!("/apis/{API_GROUP}/{VERSION}/namespaces/{namespace}/fleets"),
-        None => format!("/apis/{API_GROUP}/{VERSION}/fleets"),
+    FleetResource::url_path(&(), namespace)
+}
+
+/// Returns the path of one Fleet.
+pub(super) fn path((namespace, name): &Key) -> String {
+    format!("{}/{name}", collection(Some(namespace)))
+}
+
+impl FleetResource {
+    pub fn key(&self) -> Key {
+        (self.namespace().unwrap_or_default(), self.name_any())
     }
-}
 
-/// A Fleet. The spec stays untyped, so that an invalid one affects only its own Fleet.
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default)]
-pub(super) struct Resource {
-    pub metadata: Metadata,
-    pub spec: Value,
-    pub status: Value,
-}
-
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default, rename_all = "camelCase")]
-pub(super) struct Metadata {
-    pub name: String,
-    pub namespace: String,
-    pub uid: String,
-    pub generation: i64,
-    pub resource_version: String,
-    pub deletion_timestamp: Option<String>,
-}
-
-impl Metadata {
-    pub fn path(&self) -> String {
-        format!("{}/{}", collection(Some(&self.namespace)), self.name)
+    pub fn generation(&self) -> i64 {
+        self.metadata.generation.unwrap_or_default()
     }
 
     pub fn owner_reference(&self) -> OwnerReference {
         OwnerReference {
-            api_version: format!("{API_GROUP}/{VERSION}"),
-            kind: KIND.to_owned(),
-            name: self.name.clone(),
-            uid: self.uid.clone(),
+            api_version: Self::api_version(&()).into_owned(),
+            kind: Self::kind(&()).into_owned(),
+            name: self.name_any(),
+            uid: self.uid().unwrap_or_default(),
+        }
+    }
+}
+
+/// Decodes any Fleet that the API server can store. An invalid status counts as missing.
+///
+/// It keeps only the metadata that the operator uses. In particular, `managedFields` is nested as
+/// deeply as the template, which may exceed the recursion limit of the JSON decoder.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(from = "RawFleet")]
+pub(super) struct Lenient(pub FleetResource);
+
+#[derive(Deserialize)]
+struct RawFleet {
+    metadata: RawMetadata,
+    spec: Option<FleetSpec>,
+    status: Option<Box<RawValue>>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct RawMetadata {
+    name: Option<String>,
+    namespace: Option<String>,
+    uid: Option<String>,
+    generation: Option<i64>,
+    resource_version: Option<String>,
+    deletion_timestamp: Option<Time>,
+}
+
+impl From<RawFleet> for Lenient {
+    fn from(raw: RawFleet) -> Self {
+        let metadata = ObjectMeta {
+            name: raw.metadata.name,
+            namespace: raw.metadata.namespace,
+            uid: raw.metadata.uid,
+            generation: raw.metadata.generation,
+            resource_version: raw.metadata.resource_version,
+            deletion_timestamp: raw.metadata.deletion_timestamp,
+            ..ObjectMeta::default()
+        };
+        let status = raw.status.map(|status| serde_json::from_str(status.get()));
+        Self(FleetResource {
+            metadata,
+            spec: raw.spec.unwrap_or_default(),
+            status: status.and_then(Result::ok),
+        })
+    }
+}
+
+impl Resource for Lenient {
+    type DynamicType = ();
+    type Scope = NamespaceResourceScope;
+
+    fn kind(unit: &()) -> Cow<'_, str> {
+        FleetResource::kind(unit)
+    }
+
+    fn group(unit: &()) -> Cow<'_, str> {
+        FleetResource::group(unit)
+    }
+
+    fn version(unit: &()) -> Cow<'_, str> {
+        FleetResource::version(unit)
+    }
+
+    fn plural(unit: &()) -> Cow<'_, str> {
+        FleetResource::plural(unit)
+    }
+
+    fn meta(&self) -> &ObjectMeta {
+        &self.0.metadata
+    }
+
+    fn meta_mut(&mut self) -> &mut ObjectMeta {
+        &mut self.0.metadata
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::operator::settings::Spec;
+    use kube::core::{ObjectList, WatchEvent};
+
+    #[test]
+    fn invalid_fleet_fails_neither_a_list_nor_a_watch() {
+        let deep = format!("{}1{}", r#"{"a":"#.repeat(500), "}".repeat(500));
+        let metadata = format!(r#"{{"name":"a","managedFields":[{{"fieldsV1":{deep}}}]}}"#);
+        for fields in [
+            format!(r#","spec":{{"template":{deep}}},"status":{{"details":{deep}}}"#),
+            r#","spec":{"replicas":"x"},"status":{"replicas":-1}"#.to_owned(),
+            r#","spec":[]"#.to_owned(),
+            String::new(),
+        ] {
+            let fleet = format!(r#"{{"metadata":{metadata}{fields}}}"#);
+            let event = format!(r#"{{"type":"ADDED","object":{fleet}}}"#);
+            serde_json::from_str::<WatchEvent<Lenient>>(&event).expect("the event is decoded");
+            let list = format!(r#"{{"items":[{fleet}],"metadata":{{}}}}"#);
+            let list: ObjectList<Lenient> =
+                serde_json::from_str(&list).expect("the list is decoded");
+            let error = Spec::of(&list.items[0].0)
+                .err()
+                .expect("the spec is invalid");
+            assert!(error.starts_with("spec"), "{error}");
         }
     }
 }

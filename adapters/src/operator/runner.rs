@@ -3,7 +3,7 @@
 use super::{
     Context,
     publisher::Publisher,
-    resource::Resource,
+    resource::FleetResource,
     settings::{GROUP, Spec},
     status::{Observation, is_synced},
     workers::{self, Workers},
@@ -35,22 +35,26 @@ const START_TIMEOUT: Duration = Duration::from_secs(10);
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Runs a Fleet until the sender of `updates` is dropped.
-pub(super) async fn run(context: Arc<Context>, updates: watch::Receiver<Arc<Resource>>) {
+pub(super) async fn run(context: Arc<Context>, updates: watch::Receiver<Arc<FleetResource>>) {
     let fleet = updates.borrow().clone();
     let mut runner = Runner {
         publisher: Publisher::new(context.clone(), &fleet),
         context,
         updates,
     };
+    let (namespace, name) = fleet.key();
     drop(fleet);
     while runner.updates.has_changed().is_ok() {
         runner.run_latest().await;
+    }
+    if let Some(on_removed) = runner.context.options.on_fleet_removed {
+        on_removed(&namespace, &name);
     }
 }
 
 struct Runner {
     context: Arc<Context>,
-    updates: watch::Receiver<Arc<Resource>>,
+    updates: watch::Receiver<Arc<FleetResource>>,
     publisher: Publisher,
 }
 
@@ -74,7 +78,7 @@ impl Runner {
             return;
         }
         let fleet = self.updates.borrow_and_update().clone();
-        let generation = fleet.metadata.generation;
+        let generation = fleet.generation();
         let started = self.start(&fleet);
         drop(fleet);
         match started {
@@ -102,24 +106,24 @@ impl Runner {
         }
     }
 
-    fn start(&self, fleet: &Resource) -> Result<Controller, String> {
-        let (context, metadata) = (&self.context, &fleet.metadata);
-        let (namespace, name) = (&metadata.namespace, &metadata.name);
+    fn start(&self, fleet: &FleetResource) -> Result<Controller, String> {
+        let (context, (namespace, name)) = (&self.context, &fleet.key());
         // A pod in this namespace could use the operator's service account and its token key.
         if context.options.all_namespaces && *namespace == context.namespace {
             return Err("a cluster-wide operator runs no Fleets in its own namespace".to_owned());
         }
-        let (spec, owner) = (Spec::of(fleet)?, metadata.owner_reference());
+        let (spec, owner) = (Spec::of(fleet)?, fleet.owner_reference());
         let cluster = context.connection.cluster(namespace, name);
         let cluster = cluster.during(context.term.clone(), owner.clone());
         let direct = cluster.direct();
         // Tokens depend only on this key and the fleet's name, which is not unique.
-        let key = format!("{}/{}", context.token_key, metadata.uid);
+        let key = format!("{}/{}", context.token_key, owner.uid);
         let mut builder = Fleet::builder(name.as_str())
             .config(spec.file.config.clone())
             .templates(spec.file.templates())
             .wish(spec.file.wishes())
             .owner(Some(owner.clone()))
+            .metrics_namespace(namespace)
             .identity(lease_identity(&context.namespace));
         if let Some(url) = &context.options.url {
             let url = format!("{url}/fleets/{namespace}/{name}");
@@ -130,13 +134,12 @@ impl Runner {
         let handle = &running.handle;
         let endpoint = Endpoint::new(handle.clone(), &key);
         context.registry.insert(namespace, name, &endpoint);
-        let reporting = self.publisher.stored.reporting_templates();
         Ok(Controller {
-            workers: Workers::new(handle.clone(), endpoint, reporting),
+            workers: Workers::new(handle.clone(), endpoint, &self.publisher.stored),
             reporter: Reporter::start(direct, Some(owner), handle, Pace::default()),
             running,
             spec,
-            generation: metadata.generation,
+            generation: fleet.generation(),
             error: None,
         })
     }
@@ -191,7 +194,7 @@ impl Runner {
         // This query is queued behind the latest edit, so the status reflects that edit.
         let observation = Observation {
             fleet: controller.running.handle.look().await,
-            reporting: controller.workers.reporting.clone(),
+            sources: controller.workers.sources.clone(),
             template,
         };
         let (generation, error) = (controller.generation, controller.error.as_deref());
@@ -209,8 +212,8 @@ impl Controller {
 
     /// Applies an edit, or records why it is invalid. Returns `false` if the edit changes a setting
     /// that is fixed for a controller's lifetime.
-    fn apply(&mut self, fleet: &Resource) -> bool {
-        self.generation = fleet.metadata.generation;
+    fn apply(&mut self, fleet: &FleetResource) -> bool {
+        self.generation = fleet.generation();
         let spec = Spec::of(fleet);
         if let Ok(Spec { file, .. }) = &spec
             && file.config.clone().for_running(&self.spec.file.config) != file.config

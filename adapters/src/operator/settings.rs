@@ -3,11 +3,12 @@
 //! Only the keys in [`ALLOWED`] are copied. A Fleet therefore cannot choose its cluster, namespace,
 //! owner or lease, even if the server stores fields that the schema does not have.
 
-use super::{probe::Probe, resource::Resource};
+use super::{probe::Probe, resource::FleetResource};
 use crate::file::{
     self, FileError, FleetFile,
     keys::{self, Key},
 };
+use kube::ResourceExt;
 use serde_json::{Map, Value, json};
 
 /// The name of a Fleet's only group.
@@ -96,13 +97,16 @@ pub(super) struct Spec {
 
 impl Spec {
     /// Validates a Fleet's spec. The error names the field and the problem.
-    pub fn of(fleet: &Resource) -> Result<Self, String> {
-        let spec = &fleet.spec;
+    pub fn of(fleet: &FleetResource) -> Result<Self, String> {
+        let spec = serde_json::from_str::<Value>(fleet.spec.0.get());
+        let spec = &spec.map_err(|error| format!("spec: {error}"))?;
         // Spread the relists of many fleets over five minutes.
-        let uid = fleet.metadata.uid.bytes();
-        let spread = uid.fold(0, |sum, byte| (sum * 31 + u32::from(byte)) % 300);
+        let uid = fleet.uid().unwrap_or_default();
+        let spread = uid
+            .bytes()
+            .fold(0, |sum, byte| (sum * 31 + u32::from(byte)) % 300);
         let mut file = json!({
-            "fleet": fleet.metadata.name,
+            "fleet": fleet.name_any(),
             "cluster": "kube",
             "shutdown": "leave",
             "config": {
@@ -205,19 +209,16 @@ fn collect_unhandled(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::file::ClusterKind;
+    use crate::{file::ClusterKind, operator::resource::FleetSpec};
 
     fn parse(extra: Value) -> Result<Spec, String> {
         let pod = json!({"restartPolicy": "Always", "containers": [{"name": "w", "image": "w:1"}]});
-        let mut fleet = Resource {
-            spec: json!({"replicas": 3, "template": {"spec": pod}}),
-            ..Resource::default()
-        };
-        fleet.metadata.name = "tasks".into();
+        let mut spec = json!({"replicas": 3, "template": {"spec": pod}});
         for (key, value) in extra.as_object().into_iter().flatten() {
-            fleet.spec[key] = value.clone();
+            spec[key] = value.clone();
         }
-        Spec::of(&fleet)
+        let spec = serde_json::value::to_raw_value(&spec).expect("JSON");
+        Spec::of(&FleetResource::new("tasks", FleetSpec(spec)))
     }
 
     #[test]
@@ -236,8 +237,12 @@ mod tests {
     #[test]
     fn other_keys_have_no_effect() {
         let spec = json!({"cluster": "process", "namespace": "other", "owner": "none",
-            "lease": "off", "config": {"lease": "off"}, "command": ["sh"], "simulation": {}});
+            "lease": "off", "config": {"lease": "off"}, "command": ["sh"], "simulation": {},
+            "leaseFile": "/tmp/lease", "events": false, "strictFields": false, "podNamePrefix": "other",
+            "claims": {"size": "1Gi"}, "pool": true});
         let file = parse(spec).expect("valid").file;
+        let plain = parse(json!({})).expect("valid").file;
+        assert_eq!(format!("{file:?}"), format!("{plain:?}"));
         assert_eq!((file.cluster, file.lease), (ClusterKind::Kube, true));
         assert!(file.namespace.is_none() && file.owner.is_none() && file.weather.is_none());
     }

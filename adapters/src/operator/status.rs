@@ -1,6 +1,9 @@
 //! Computes a Fleet's `status`. The conditions follow kstatus, which Helm and Flux use.
 
-use super::settings::{GROUP, pascal_case, with_spec_names};
+use super::{
+    probe::Probe,
+    settings::{GROUP, pascal_case, with_spec_names},
+};
 use crate::{
     api::labels,
     json::variant_name,
@@ -13,7 +16,7 @@ use evenkeel_core::{
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) const READY: &str = "Ready";
 pub(super) const STALLED: &str = "Stalled";
@@ -29,6 +32,8 @@ pub(super) struct Status {
     busy_replicas: u64,
     selector: String,
     reporting_templates: Vec<String>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    probed_templates: BTreeMap<String, Probe>,
     conditions: Vec<Condition>,
     /// A [`FleetStatus`] without its times, which refer to the clock of one controller.
     #[serde(skip_serializing_if = "Value::is_null")]
@@ -46,11 +51,27 @@ pub(super) struct Condition {
     last_transition_time: String,
 }
 
+/// How the operator learns whether the workers of each template are busy. It is stored in the
+/// status, because the next operator must not take their silence for idleness.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Sources {
+    /// The hashes of the templates whose workers report.
+    pub reporting: BTreeSet<u64>,
+    /// The probe to which the workers of a template have responded, by its hash.
+    pub probed: BTreeMap<u64, Probe>,
+}
+
+impl Sources {
+    /// Returns whether a worker of this template has reported or responded to a probe.
+    pub fn covers(&self, template: u64) -> bool {
+        self.reporting.contains(&template) || self.probed.contains_key(&template)
+    }
+}
+
 /// What a running fleet contributes to the status.
 pub(super) struct Observation {
     pub fleet: FleetStatus,
-    /// The hashes of the templates whose workers report.
-    pub reporting: BTreeSet<u64>,
+    pub sources: Sources,
     /// The hash of the current template.
     pub template: u64,
 }
@@ -75,16 +96,24 @@ pub(super) fn is_synced(fleet: &FleetStatus) -> bool {
 }
 
 impl Status {
-    /// Parses a stored status. One that is missing or invalid is empty.
-    pub fn parse(stored: &Value) -> Self {
-        Self::deserialize(stored).unwrap_or_default()
+    pub fn sources(&self) -> Sources {
+        let (reporting, probed) = (
+            self.reporting_templates.iter(),
+            self.probed_templates.iter(),
+        );
+        Sources {
+            reporting: reporting
+                .filter_map(|hash| labels::template_hash(hash))
+                .collect(),
+            probed: probed
+                .filter_map(|(hash, probe)| Some((labels::template_hash(hash)?, probe.clone())))
+                .collect(),
+        }
     }
 
-    pub fn reporting_templates(&self) -> BTreeSet<u64> {
-        let hashes = self.reporting_templates.iter();
-        hashes
-            .filter_map(|hash| labels::template_hash(hash))
-            .collect()
+    /// Returns whether there are workers, and all of them are ready.
+    pub fn are_all_workers_ready(&self) -> bool {
+        self.replicas > 0 && self.ready_replicas >= self.replicas
     }
 
     /// Returns the condition of this type if it is true.
@@ -144,7 +173,7 @@ impl Status {
             return next;
         };
         if is_synced(&observation.fleet) {
-            match observation.reporting.contains(&observation.template) {
+            match observation.sources.covers(observation.template) {
                 true => set("Reporting", true, "WorkersReport", ""),
                 false => set("Reporting", false, "NoReports", NO_REPORTS),
             }
@@ -161,8 +190,12 @@ impl Status {
         self.ready_replicas = group.ready;
         self.updated_replicas = self.replicas.saturating_sub(group.outdated);
         self.busy_replicas = group.busy;
-        let hashes = observation.reporting.iter().copied();
-        self.reporting_templates = hashes.map(labels::template_value).collect();
+        let Sources { reporting, probed } = observation.sources.clone();
+        self.reporting_templates = reporting.into_iter().map(labels::template_value).collect();
+        let probed = probed.into_iter();
+        self.probed_templates = probed
+            .map(|(hash, probe)| (labels::template_value(hash), probe))
+            .collect();
     }
 }
 
@@ -216,6 +249,14 @@ mod tests {
     use super::*;
     use crate::status::UnmetView;
 
+    fn sources() -> Sources {
+        let probe = Probe::parse(&serde_json::json!({"port": 80, "path": "/"}));
+        Sources {
+            reporting: BTreeSet::from([7]),
+            probed: BTreeMap::from([(8, probe.expect("valid"))]),
+        }
+    }
+
     fn observe([desired, ready, outdated]: [u64; 3], unmet: Option<Unmet>) -> Option<Observation> {
         let group = GroupView {
             desired,
@@ -232,7 +273,7 @@ mod tests {
         fleet.groups.insert(GROUP.into(), group);
         Some(Observation {
             fleet,
-            reporting: BTreeSet::from([7]),
+            sources: sources(),
             template: 7,
         })
     }
@@ -258,7 +299,7 @@ mod tests {
     #[test]
     fn status_is_stable_and_keeps_what_is_not_known() {
         let first = Status::default().next(("a", 1), observe([2, 2, 0], None), None, "t1");
-        let stored = Status::parse(&serde_json::to_value(&first).expect("JSON"));
+        let stored = Status::deserialize(serde_json::json!(first)).expect("a status");
         assert_eq!(
             stored.next(("a", 1), observe([2, 2, 0], None), None, "t2"),
             first
@@ -269,7 +310,7 @@ mod tests {
         assert!(invalid.condition(STALLED).is_some());
         for status in [restarted, invalid] {
             assert_eq!(status.replicas, 2);
-            assert_eq!(status.reporting_templates(), BTreeSet::from([7]));
+            assert_eq!(status.sources(), sources());
         }
     }
 }

@@ -30,7 +30,7 @@ async fn read_or_generate(objects: &Objects, namespace: &str) -> Result<Value, O
     let path = format!("{collection}/{SECRET}");
     let with_key =
         |metadata: Value| json!({"metadata": metadata, "stringData": {FIELD: random_key()}});
-    match objects.get(&path).await {
+    match objects.get::<Value>(&path).await {
         Ok(secret) if key_in(&secret).is_some() => Ok(secret),
         // The chart installs an empty Secret, so that the operator need not be allowed to create any.
         Ok(secret) => {

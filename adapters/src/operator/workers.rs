@@ -4,7 +4,10 @@
 //! count as idle until the first of them reports, so that a program that never reports is scaled as
 //! in a Deployment. From then on, a silent worker of that template counts as busy.
 
-use super::probe::{Activity, Probe};
+use super::{
+    probe::{Activity, Probe},
+    status::{Sources, Status},
+};
 use crate::{Event, Handle, http::worker_api::Endpoint};
 use evenkeel_core::{ExecutorId, output::Notice};
 use std::{
@@ -15,8 +18,10 @@ use std::{
 };
 use tokio::{task::JoinSet, time::Instant};
 
-/// The interval between probes, and between reports on a worker's behalf.
+/// The interval between probes.
 pub(super) const INTERVAL: Duration = Duration::from_secs(5);
+/// The minimum interval between reports that a silent worker is idle. A report expires after 30 s.
+const IDLE_INTERVAL: Duration = Duration::from_secs(10);
 /// How long a new worker must be silent before it counts as idle.
 const NEW_WORKER_DELAY: Duration = Duration::from_secs(10);
 /// The same for an adopted worker, which first has to find the new operator.
@@ -26,8 +31,8 @@ const MAX_PROBES: usize = 256;
 
 struct Worker {
     ip: Option<IpAddr>,
-    /// When the worker begins to count as idle, if its template has never reported.
-    idle_from: Instant,
+    /// When to report next that the worker is idle, if its template has never reported.
+    report_idle_at: Instant,
     /// When its latest probe began.
     probed_at: Option<Instant>,
 }
@@ -36,19 +41,21 @@ pub(super) struct Workers {
     handle: Handle,
     endpoint: Arc<Endpoint>,
     running: BTreeMap<ExecutorId, Worker>,
-    /// The hashes of the templates whose workers report or respond to the probe.
-    pub reporting: BTreeSet<u64>,
+    pub sources: Sources,
+    /// Whether the workers that are about to be adopted were all ready under the last controller.
+    adopts_ready_workers: bool,
     /// The probes in flight, each with the hash of its worker's template.
-    probes: JoinSet<(ExecutorId, u64, Option<Activity>)>,
+    probes: JoinSet<(ExecutorId, u64, Probe, Option<Activity>)>,
 }
 
 impl Workers {
-    pub fn new(handle: Handle, endpoint: Arc<Endpoint>, reporting: BTreeSet<u64>) -> Self {
+    pub fn new(handle: Handle, endpoint: Arc<Endpoint>, stored: &Status) -> Self {
         Self {
             handle,
             endpoint,
             running: BTreeMap::new(),
-            reporting,
+            sources: stored.sources(),
+            adopts_ready_workers: stored.are_all_workers_ready(),
             probes: JoinSet::new(),
         }
     }
@@ -67,7 +74,7 @@ impl Workers {
             };
             let worker = Worker {
                 ip: ip.as_ref().and_then(|ip| ip.parse().ok()),
-                idle_from: Instant::now() + delay,
+                report_idle_at: Instant::now() + delay,
                 probed_at: None,
             };
             self.running.insert(*executor, worker);
@@ -84,18 +91,29 @@ impl Workers {
         let live = snapshot.executors().filter(|(_, state)| !state.has_ended());
         let mut templates: BTreeMap<_, _> =
             live.map(|(id, state)| (id, state.template())).collect();
+        // Without this, a restart of the operator would make the Fleet unready until each worker has
+        // reported again, which a busy one may not do for hours. Silence counts as busy anyway.
+        let reporters = self.endpoint.reporters(|id| templates.contains_key(id));
+        if std::mem::take(&mut self.adopts_ready_workers) {
+            for id in templates.keys().filter(|id| !reporters.contains(id)) {
+                let _ = self.handle.busy(*id);
+            }
+        }
         self.running.retain(|id, _| templates.contains_key(id));
         let in_use: BTreeSet<u64> = templates.values().copied().chain([template]).collect();
-        self.reporting.retain(|hash| in_use.contains(hash));
-        let reporters = self.endpoint.reporters(|id| templates.contains_key(id));
-        self.reporting
-            .extend(reporters.iter().filter_map(|id| templates.remove(id)));
+        let Sources { reporting, probed } = &mut self.sources;
+        reporting.retain(|hash| in_use.contains(hash));
+        probed.retain(|hash, _| in_use.contains(hash));
+        reporting.extend(reporters.iter().filter_map(|id| templates.remove(id)));
         templates
     }
 
     /// Probes or reports on each running worker that has not reported itself.
     pub async fn poll(&mut self, template: u64, probe: Option<&Probe>) {
         let (silent, now) = (self.refresh(template).await, Instant::now());
+        if probe.is_none() {
+            self.sources.probed.remove(&template);
+        }
         let running = self.running.iter_mut();
         let mut silent: Vec<_> = running
             .filter_map(|(id, worker)| Some((*id, *silent.get(id)?, worker)))
@@ -105,15 +123,20 @@ impl Workers {
         for (id, hash, worker) in silent {
             // Pods from before the probe was added may not serve it.
             let must_respond = probe.is_some() && hash == template;
-            if !must_respond && !self.reporting.contains(&hash) && worker.idle_from <= now {
+            if !must_respond && !self.sources.covers(hash) && worker.report_idle_at <= now {
+                worker.report_idle_at = now + IDLE_INTERVAL;
                 let _ = self.handle.idle(id, 0);
             }
-            if let Some((probe, ip)) = probe.cloned().zip(worker.ip)
+            // An outdated pod serves the probe that it has responded to, which may not be the latest.
+            let own = self.sources.probed.get(&hash).filter(|_| hash != template);
+            if let Some((probe, ip)) = own.or(probe).cloned().zip(worker.ip)
                 && self.probes.len() < MAX_PROBES
             {
                 worker.probed_at = Some(now);
-                self.probes
-                    .spawn(async move { (id, hash, probe.poll(ip).await) });
+                self.probes.spawn(async move {
+                    let activity = probe.poll(ip).await;
+                    (id, hash, probe, activity)
+                });
             }
         }
     }
@@ -121,8 +144,8 @@ impl Workers {
     /// Waits for a probe to succeed, and passes its result on. Cancellation-safe.
     pub async fn next_probe(&mut self) {
         while let Some(result) = self.probes.join_next().await {
-            if let Ok((id, hash, Some(activity))) = result {
-                self.reporting.insert(hash);
+            if let Ok((id, hash, probe, Some(activity))) = result {
+                self.sources.probed.insert(hash, probe);
                 let _ = match activity {
                     Activity::Busy => self.handle.busy(id),
                     Activity::Idle => self.handle.idle(id, 0),
@@ -131,5 +154,73 @@ impl Workers {
             }
         }
         std::future::pending().await
+    }
+}
+
+#[cfg(all(test, feature = "fake"))]
+mod tests {
+    use super::*;
+    use crate::{
+        Fleet,
+        fake::{FakeCluster, World, WorldConfig},
+        file,
+    };
+    use serde_json::json;
+
+    /// Runs two workers that never report and cannot be probed for a minute. Returns how many are
+    /// ready and how many are busy. `stored` returns the stored status for the template's hash.
+    async fn run(
+        probe: Option<&Probe>,
+        stored: impl Fn(String) -> serde_json::Value,
+    ) -> (u64, u64) {
+        let text = "fleet: f\ngroups: {a: {target: 2, image: i, self_reporting: true}}";
+        let file = file::parse(text, "").expect("valid");
+        let template = file.groups["a"].wish.template;
+        let builder = Fleet::builder("f").config(file.config.clone());
+        let builder = builder.templates(file.templates()).wish(file.wishes());
+        let cluster = FakeCluster::new(World::new(WorldConfig::default()), "f");
+        let mut running = builder.start(Arc::new(cluster)).expect("fleet starts");
+        let handle = running.handle.clone();
+        let stored = stored(crate::api::labels::template_value(template));
+        let stored = serde_json::from_value(stored).expect("a status");
+        let mut workers = Workers::new(
+            handle.clone(),
+            Endpoint::new(handle.clone(), "key"),
+            &stored,
+        );
+        while workers.running.len() < 2 {
+            workers.on_event(&running.events.recv().await.expect("fleet is running"));
+        }
+        // The addresses of simulated pods must not be contacted.
+        workers
+            .running
+            .values_mut()
+            .for_each(|worker| worker.ip = None);
+        for _ in 0..12 {
+            tokio::time::sleep(INTERVAL).await;
+            workers.poll(template, probe).await;
+        }
+        let group = &handle.look().await.groups["a"];
+        (group.ready, group.busy)
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn silence_means_idle_only_if_nothing_else_is_expected() {
+        let endpoint = json!({"port": 80, "path": "/"});
+        let probe = Probe::parse(&endpoint).expect("valid");
+        assert_eq!(run(None, |_| json!({})).await, (2, 0));
+        assert_eq!(run(Some(&probe), |_| json!({})).await.0, 0);
+        let has_reported = |hash| json!({"reportingTemplates": [hash]});
+        assert_eq!(run(None, has_reported).await.0, 0);
+        // The probe has been removed from the spec.
+        let was_probed = |hash| json!({"probedTemplates": {hash: endpoint}});
+        assert_eq!(run(None, was_probed).await, (2, 0));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn workers_that_were_ready_stay_ready_and_count_as_busy() {
+        let stored =
+            |hash| json!({"reportingTemplates": [hash], "replicas": 2, "readyReplicas": 2});
+        assert_eq!(run(None, stored).await, (2, 2));
     }
 }

@@ -62,6 +62,7 @@ impl Fleet {
             lease: true,
             identity: None,
             pod_name_prefix: None,
+            metrics_namespace: None,
             effects: false,
             recorder: None,
             record_buffer_bytes: 0,
@@ -82,6 +83,7 @@ pub struct FleetBuilder {
     lease: bool,
     identity: Option<Identity>,
     pod_name_prefix: Option<String>,
+    metrics_namespace: Option<String>,
     effects: bool,
     recorder: Option<Sink>,
     record_buffer_bytes: usize,
@@ -277,6 +279,13 @@ impl FleetBuilder {
         self
     }
 
+    /// Adds the label `namespace` to the fleet's metrics, because its name alone is not unique.
+    #[cfg(feature = "operator")]
+    pub(crate) fn metrics_namespace(mut self, namespace: &str) -> Self {
+        self.metrics_namespace = Some(namespace.to_owned());
+        self
+    }
+
     /// Sets whether [`Event::Action`](super::Event::Action) and
     /// [`Event::Answer`](super::Event::Answer) are emitted for each write to the cluster. Off by
     /// default.
@@ -431,7 +440,7 @@ impl FleetBuilder {
             lost: LostExecutors::default(),
             streams: BTreeMap::new(),
             diagnostics: DiagnosticTracker::default(),
-            meter: Meter::new(&fleet),
+            meter: Meter::new(&fleet, self.metrics_namespace),
             pending_reasons,
         };
         // Apply the initial desired state before returning the handle, so that the first status

@@ -1,96 +1,160 @@
-//! Measures one operator with many Fleets of 10 pods: its memory, its request rate at rest, and how
-//! long one Fleet takes to grow while another's pods are rejected and a third floods it with reports.
+//! Measures one operator with many Fleets of 10 pods: its memory, its request rate when converged, and
+//! how long one Fleet takes to scale up while another's pods are rejected and a third's worker floods
+//! the operator with reports. No scheduler or controller runs, because each template names its node.
 
 use crate::kit::{Cluster, OPERATOR_USER, condition, fleet, fleets, items};
-use evenkeel_tests::usage::Usage;
+use evenkeel_tests::{control_plane::ControlPlane, usage::Usage};
 use futures::future::join_all;
+use jiff::Timestamp;
 use serde_json::{Value, json};
 use std::{
-    env,
+    cell::Cell,
+    env, fs,
     time::{Duration, Instant},
 };
 use tokio::time::sleep;
 
-const PODS_PER_FLEET: u64 = 10;
+const PODS_PER_FLEET: usize = 10;
+const FLEETS_PER_NODE: usize = 100;
+const FLOOD_CONNECTIONS: usize = 32;
+const ROUNDS: usize = 7;
 
 fn setting(name: &str, default: u32) -> u32 {
     env::var(name).map_or(default, |value| value.parse().expect("a number"))
 }
 
-async fn list(cluster: &Cluster) -> Vec<Value> {
-    let list = cluster.admin.get(&fleets("many")).await.expect("a list");
-    items(&list["items"]).to_vec()
+fn on_node(name: &str, replicas: usize, node: usize) -> Value {
+    let mut fleet = fleet(name, replicas as u64);
+    fleet["spec"]["template"]["spec"]["nodeName"] = format!("kwok-{node}").into();
+    fleet
+}
+
+async fn create(cluster: &Cluster, namespace: &str, fleet: &Value) {
+    let created = cluster.admin.post(&fleets(namespace), fleet).await;
+    created.expect("a Fleet");
+}
+
+fn usage(cluster: &Cluster) -> Usage {
+    Usage::of(cluster.operator().pid()).expect("the operator runs")
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "a benchmark"]
 async fn many_fleets() {
-    // Each Fleet relists every 5 to 10 minutes, so a shorter rest understates the request rate.
-    let (count, rest) = (setting("FLEETS", 1000), setting("REST_SECONDS", 600));
-    let nodes = count as usize / 50 + 1;
-    let mut cluster = Cluster::start(nodes, &["many", "shop", "bad", "other"]).await;
+    // Each Fleet relists every 5 to 10 minutes, so a shorter window understates the request rate.
+    let (count, window) = (setting("FLEETS", 1000), setting("REST_SECONDS", 600));
+    let count = count as usize;
+    // Log all requests of the operator, whatever their resource, and no others.
+    let policy = tempfile::NamedTempFile::new().expect("a file");
+    let rules = json!({"apiVersion": "audit.k8s.io/v1", "kind": "Policy",
+        "omitStages": ["RequestReceived"], "rules": [{"level": "Metadata", "users": [OPERATOR_USER]}]});
+    fs::write(&policy, rules.to_string()).expect("the policy is written");
+    let audit = format!("--audit-policy-file={}", policy.path().display());
+    let plane = ControlPlane::builder().api_server_flag(&audit);
+    let plane = plane.kwok_nodes(count / FLEETS_PER_NODE + 1);
+    let mut cluster = Cluster::start(plane, &["many", "shop", "bad", "other"]).await;
     cluster.start_operator();
-    let create = async |namespace: &str, fleet: Value| {
-        let created = cluster.admin.post(&fleets(namespace), &fleet).await;
-        created.expect("a Fleet");
-    };
+
+    start_fleets(&cluster, count).await;
+    let rate = measure_request_rate(&cluster, window).await;
+    measure_isolation(&cluster).await;
+    let mib = usage(&cluster).peak >> 20;
+    println!("peak memory: {mib} MiB");
+    assert!(rate < 10.0 && mib < 300);
+}
+
+async fn start_fleets(cluster: &Cluster, count: usize) {
     let began = Instant::now();
     for number in 0..count {
-        create("many", fleet(&format!("fleet-{number}"), PODS_PER_FLEET)).await;
+        let (name, node) = (format!("fleet-{number}"), number / FLEETS_PER_NODE);
+        create(cluster, "many", &on_node(&name, PODS_PER_FLEET, node)).await;
     }
-    while list(&cluster)
-        .await
-        .iter()
-        .any(|fleet| condition(fleet, "Ready").is_none())
-    {
-        assert!(
-            began.elapsed().as_secs() < 3600,
-            "{}",
-            cluster.operator().tail()
-        );
-        sleep(Duration::from_secs(5)).await;
+    loop {
+        sleep(Duration::from_secs(15)).await;
+        let list = cluster.admin.get(&fleets("many")).await.expect("a list");
+        let all = items(&list["items"]).iter();
+        let ready = all.filter_map(|fleet| condition(fleet, "Ready")).count();
+        let (elapsed, mib) = (began.elapsed(), usage(cluster).resident >> 20);
+        println!("after {elapsed:.0?}: {ready} of {count} Fleets are ready; {mib} MiB");
+        if ready == count {
+            return;
+        }
+        assert!(elapsed.as_secs() < 3600, "{}", cluster.operator().tail());
     }
-    println!("{count} Fleets were ready after {:.0?}", began.elapsed());
+}
 
-    sleep(Duration::from_secs(20)).await;
-    let usage = || Usage::of(cluster.operator().pid()).expect("the operator runs");
-    let requests = || {
-        let audit = cluster.plane.audit();
-        audit.iter().filter(|it| it.user() == OPERATOR_USER).count()
-    };
-    let (before, requests_before, cpu_before) = (list(&cluster).await, requests(), usage().cpu);
-    sleep(Duration::from_secs(rest.into())).await;
-    // The audit log covers only pods and Leases.
-    let after = list(&cluster).await;
-    let status_writes = after.iter().zip(&before).filter(|(a, b)| a != b).count();
-    let sent = u32::try_from(requests() - requests_before + status_writes).expect("fits");
-    let (rate, usage) = (f64::from(sent) / f64::from(rest), usage());
-    let (cpu, mib) = ((usage.cpu - cpu_before) / f64::from(rest), usage.peak >> 20);
-    println!("at rest: {rate:.2} requests/s, {cpu:.3} cores; peak memory {mib} MiB");
+/// Returns the requests per second during the next `seconds`.
+async fn measure_request_rate(cluster: &Cluster, seconds: u32) -> f64 {
+    let (began, cpu_before) = (Timestamp::now(), usage(cluster).cpu);
+    sleep(Duration::from_secs(seconds.into())).await;
+    let cores = (usage(cluster).cpu - cpu_before) / f64::from(seconds);
+    let mut requests = std::collections::BTreeMap::<_, u32>::new();
+    for event in cluster.plane.audit() {
+        // A watch is logged when it starts and when it ends.
+        let is_repeat = event.verb == "watch" && event.stage == "ResponseComplete";
+        if event.requested >= began && !is_repeat {
+            let kind = format!("{} {}", event.verb, event.resource());
+            *requests.entry(kind).or_default() += 1;
+        }
+    }
+    assert!(requests.contains_key("update leases"), "{requests:?}");
+    let rate = f64::from(requests.values().sum::<u32>()) / f64::from(seconds);
+    println!("converged: {rate:.2} requests/s, {cores:.3} cores; {requests:?}");
+    rate
+}
 
-    create("shop", fleet("tasks", 1)).await;
-    let flooder = cluster
-        .work_until("it runs", &[], |workers, _| workers.len() == 1)
-        .await;
-    let grow = async |name: &str, total: usize| {
-        let began = Instant::now();
-        create("other", fleet(name, PODS_PER_FLEET)).await;
-        let has_grown = async || cluster.workers("other").await.len() == total;
-        cluster.until("its pods run", has_grown).await;
-        began.elapsed()
-    };
-    println!("a new Fleet runs after {:.1?}", grow("calm", 10).await);
-    let mut bad = fleet("bad", 1000);
+async fn measure_isolation(cluster: &Cluster) {
+    create(cluster, "other", &on_node("tasks", 0, 0)).await;
+    create(cluster, "shop", &on_node("tasks", 1, 0)).await;
+    let is_ready = |_: &[_], fleet: &Value| condition(fleet, "Ready").is_some();
+    let flooder = &cluster.work_until("it is ready", &[], is_ready).await[0];
+    println!("scale-up alone: {}", time_scale_ups(cluster).await);
+
+    let mut bad = on_node("bad", 1000, 0);
     bad["spec"]["template"]["spec"]["dnsPolicy"] = json!("Invalid");
-    create("bad", bad).await;
-    let flood = join_all((0..32).map(|_| async {
-        loop {
-            cluster.report(&flooder[0], "busy").await;
+    create(cluster, "bad", &bad).await;
+    let times = time_scale_ups(cluster).await;
+    println!("scale-up beside a bad template: {times}");
+
+    let (began, replies) = (Instant::now(), Cell::new(0_u32));
+    let flood = join_all((0..FLOOD_CONNECTIONS).map(|_| async {
+        for state in ["busy", "idle"].iter().cycle() {
+            let is_served = cluster.report(flooder, state).await == "continue";
+            replies.set(replies.get() + u32::from(is_served));
         }
     }));
-    tokio::select! {
-        time = grow("disturbed", 20) => println!("beside a bad template and a flood: {time:.1?}"),
-        _ = flood => {}
+    let times = tokio::select! {
+        times = time_scale_ups(cluster) => times,
+        _ = flood => unreachable!("the flood ends with the measurement"),
+    };
+    let rate = f64::from(replies.get()) / began.elapsed().as_secs_f64();
+    println!("scale-up beside a flood of {rate:.0} reports/s: {times}");
+}
+
+/// Repeatedly adds 10 workers to the Fleet in `other`, and describes how long it took from the edit
+/// until the API server had stored the last pod.
+async fn time_scale_ups(cluster: &Cluster) -> String {
+    let path = format!("{}/tasks", fleets("other"));
+    let mut times = Vec::new();
+    for _ in 0..ROUNDS {
+        let total = cluster.workers("other").await.len() + PODS_PER_FLEET;
+        let (began, patch) = (Timestamp::now(), json!({"spec": {"replicas": total}}));
+        cluster.admin.merge(&path, &patch).await.expect("scaled");
+        let has_grown = async || cluster.workers("other").await.len() == total;
+        cluster.until("its pods run", has_grown).await;
+        times.push((began, Timestamp::now()));
     }
-    assert!(rate < 10.0 && mib < 300);
+    let mut creates = cluster.plane.audit();
+    creates.retain(|it| (&*it.verb, it.resource(), it.namespace()) == ("create", "pods", "other"));
+    let millis = |&(began, ended): &(Timestamp, Timestamp)| {
+        let mut during = creates
+            .iter()
+            .filter(|it| (began..ended).contains(&it.requested));
+        let last = during.next_back().expect("pods were created");
+        last.responded.duration_since(began).as_millis()
+    };
+    let mut times: Vec<_> = times.iter().map(millis).collect();
+    times.sort_unstable();
+    let (min, median, max) = (times[0], times[ROUNDS / 2], times[ROUNDS - 1]);
+    format!("median {median} ms ({min} to {max})")
 }

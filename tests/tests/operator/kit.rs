@@ -1,7 +1,7 @@
 //! A control plane with the Fleet resource, and an operator that has only the chart's permissions.
 
 use evenkeel_tests::{
-    control_plane::{Admin, ControlPlane, workspace},
+    control_plane::{Admin, Builder, ControlPlane, workspace},
     end_to_end::{Child, Command, binary},
 };
 use serde_json::{Value, json};
@@ -21,6 +21,7 @@ pub struct Cluster {
     pub plane: ControlPlane,
     pub admin: Admin,
     port: u16,
+    metrics_port: u16,
     operator: Option<Child>,
 }
 
@@ -61,17 +62,25 @@ pub fn condition<'a>(fleet: &'a Value, kind: &str) -> Option<&'a Value> {
     })
 }
 
+/// Sends an HTTP request to a local port, and returns the status and the body of the response.
+async fn exchange(port: u16, request: &str) -> Option<(u16, String)> {
+    let mut stream = TcpStream::connect(("127.0.0.1", port)).await.ok()?;
+    stream.write_all(request.as_bytes()).await.ok()?;
+    let mut response = String::new();
+    stream.read_to_string(&mut response).await.ok()?;
+    let (head, body) = response.split_once("\r\n\r\n")?;
+    Some((head.split(' ').nth(1)?.parse().ok()?, body.to_owned()))
+}
+
 impl Cluster {
     /// Starts a control plane on which the operator may run cluster-wide from the namespace `system`.
-    pub async fn start(nodes: usize, namespaces: &[&str]) -> Self {
-        let plane = ControlPlane::builder().scheduler(true);
-        let plane = plane.controller_manager(true).kwok_nodes(nodes);
+    pub async fn start(plane: Builder, namespaces: &[&str]) -> Self {
         let plane = plane.start().await;
-        let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
         let cluster = Self {
             admin: plane.admin(),
             plane,
-            port: listener.local_addr().expect("an address").port(),
+            port: 0,
+            metrics_port: 0,
             operator: None,
         };
         for namespace in ["system"].iter().chain(namespaces) {
@@ -121,22 +130,33 @@ impl Cluster {
     }
 
     pub async fn until(&self, what: &str, mut check: impl AsyncFnMut() -> bool) {
-        let deadline = Instant::now() + TIMEOUT;
+        let began = Instant::now();
         while !check().await {
-            if Instant::now() > deadline {
+            if began.elapsed() > TIMEOUT {
                 let state = self.sh("kubectl get pods -A; kubectl get fleets -A -o yaml");
                 let log = self.operator.as_ref().map(Child::tail).unwrap_or_default();
                 panic!("timed out waiting until {what}\n{state}\n{log}");
             }
             tokio::time::sleep(Duration::from_millis(300)).await;
         }
+        if began.elapsed() > Duration::from_secs(3) {
+            println!("waited {:.0?} until {what}", began.elapsed());
+        }
     }
 
     pub fn start_operator(&mut self) {
+        // Choose the ports as late as possible, so that no other program takes them first.
+        if self.port == 0 {
+            let listeners =
+                [(); 2].map(|()| TcpListener::bind(("127.0.0.1", 0)).expect("a free port"));
+            [self.port, self.metrics_port] =
+                listeners.map(|it| it.local_addr().expect("an address").port());
+        }
         let address = format!("127.0.0.1:{}", self.port);
         let command = Command::new()
             .args(["operator", "--namespace=system", "--all-namespaces"])
             .arg(format!("--listen={address}"))
+            .arg(format!("--metrics-listen=127.0.0.1:{}", self.metrics_port))
             .arg(format!("--advertise=http://{address}"))
             .env("KUBECONFIG", self.plane.kubeconfig_for(OPERATOR_USER));
         self.operator = Some(command.start());
@@ -187,16 +207,13 @@ impl Cluster {
 
     /// Sends a POST request to the operator. Returns the status and the body, or 0 without a response.
     pub async fn post(&self, path: &str, token: &str) -> (u16, String) {
-        let exchange = async {
-            let mut stream = TcpStream::connect(("127.0.0.1", self.port)).await.ok()?;
-            let request = format!("POST {path} HTTP/1.0\r\nAuthorization: Bearer {token}\r\n\r\n");
-            stream.write_all(request.as_bytes()).await.ok()?;
-            let mut response = String::new();
-            stream.read_to_string(&mut response).await.ok()?;
-            let (head, body) = response.split_once("\r\n\r\n")?;
-            Some((head.split(' ').nth(1)?.parse().ok()?, body.to_owned()))
-        };
-        exchange.await.unwrap_or_default()
+        let request = format!("POST {path} HTTP/1.0\r\nAuthorization: Bearer {token}\r\n\r\n");
+        exchange(self.port, &request).await.unwrap_or_default()
+    }
+
+    pub async fn metrics(&self) -> String {
+        let response = exchange(self.metrics_port, "GET /metrics HTTP/1.0\r\n\r\n").await;
+        response.expect("the operator serves metrics").1
     }
 
     /// Sends a worker's report, and returns the reply.

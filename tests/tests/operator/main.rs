@@ -7,7 +7,8 @@
 mod benchmark;
 mod kit;
 
-use evenkeel_tests::control_plane::should_skip_without_kubectl;
+use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
+use futures::future::join_all;
 use kit::{Cluster, TIMEOUT, Worker, condition, fleet, fleets, text};
 use rustix::process::Signal;
 use serde_json::{Value, json};
@@ -22,17 +23,31 @@ async fn fleet_from_apply_to_delete() {
     if should_skip_without_kubectl("fleet_from_apply_to_delete") {
         return;
     }
-    let mut cluster = Cluster::start(2, &["shop", "other"]).await;
+    let plane = ControlPlane::builder().scheduler(true).kwok_nodes(2);
+    let mut cluster = Cluster::start(plane, &["shop", "other"]).await;
+    // Only the garbage collector runs, so no controller removes the taint of new nodes.
+    let controllers = ["--controllers=garbagecollector"];
+    cluster.plane.start_controller_manager(&controllers);
+    for node in ["kwok-0", "kwok-1"] {
+        let (path, patch) = (
+            format!("/api/v1/nodes/{node}"),
+            json!({"spec": {"taints": null}}),
+        );
+        cluster.admin.merge(&path, &patch).await.expect("a node");
+    }
     apply_and_inspect(&mut cluster).await;
     refuse_forbidden_fleets(&cluster).await;
     accept_only_own_tokens(&cluster).await;
+    serve_a_burst_of_reports(&cluster).await;
+    scale_workers_that_never_report(&cluster).await;
     let busy = scale_in_around_busy_workers(&cluster).await;
+    renew_only_the_leader_lease(&cluster).await;
     survive_invalid_edit_and_kill(&mut cluster, &busy).await;
     roll_out_around_busy_worker(&cluster, &busy[..1]).await;
-    scale_workers_that_never_report(&cluster).await;
-    renew_only_the_leader_lease(&cluster).await;
+    drain_a_node(&cluster).await;
+    // The rejections start a backoff of 30 seconds, so no later step creates pods for this Fleet.
     explain_pods_that_the_server_rejects(&cluster).await;
-    drain_and_delete(&mut cluster).await;
+    delete_and_recreate(&mut cluster).await;
 }
 
 fn is_ready_with(count: usize) -> impl Fn(&[Worker], &Value) -> bool {
@@ -65,12 +80,27 @@ async fn apply_and_inspect(cluster: &mut Cluster) {
     let unobserved = cluster.tasks("shop").await;
     assert_eq!(unobserved["status"]["observedGeneration"], -1);
     assert_has(&cluster.sh("evenkeel explain tasks -n shop"), "not applied");
-    cluster.start_operator();
+    // This Fleet exceeds the recursion limit of JSON decoders, and must not affect the others.
+    let mut nested = fleet("nested", 1);
+    let value = (0..200).fold(json!(1), |inner, _| json!({"a": inner}));
+    nested["spec"]["template"]["spec"]["overhead"] = value;
+    cluster.sh(&apply("shop", &nested));
     cluster.sh(&apply("other", &fleet("tasks", 2)));
+    cluster.start_operator();
     cluster
         .work_until("it is ready", &[], is_ready_with(4))
         .await;
     cluster.sh("kubectl -n shop wait fleet/tasks --for=condition=Ready --timeout=120s");
+    cluster.sh(
+        "kubectl -n shop wait fleet/nested --for=condition=Stalled --timeout=120s
+        kubectl -n shop delete fleet nested",
+    );
+    for (namespace, count) in [("shop", 4), ("other", 2)] {
+        let labels = format!(r#"namespace="{namespace}",fleet="tasks",group="workers""#);
+        let series = format!("evenkeel_executors_desired{{{labels}}} {count}\n");
+        let is_exported = async || cluster.metrics().await.contains(&series);
+        cluster.until(&series, is_exported).await;
+    }
     let table = cluster.sh("kubectl -n shop get ekf");
     let table = table.split_whitespace().collect::<Vec<_>>().join(" ");
     assert_has(
@@ -141,6 +171,17 @@ async fn accept_only_own_tokens(cluster: &Cluster) {
     }
 }
 
+/// Workers that were started together report at the same time.
+async fn serve_a_burst_of_reports(cluster: &Cluster) {
+    let worker = &cluster.workers("shop").await[0];
+    let path = format!("{}?state=idle", worker.path);
+    let reports = (0..300).map(|_| cluster.post(&path, &worker.token));
+    for (code, body) in join_all(reports).await {
+        // On a slow machine, a report may wait too long for its turn. None may be dropped.
+        assert!(code == 200 || code == 503, "{code}: {body}");
+    }
+}
+
 /// Returns the two busy workers, which are all that is left.
 async fn scale_in_around_busy_workers(cluster: &Cluster) -> Vec<Worker> {
     let workers = cluster.workers("shop").await;
@@ -172,10 +213,13 @@ async fn survive_invalid_edit_and_kill(cluster: &mut Cluster, busy: &[Worker]) {
         .await;
     assert_eq!(cluster.tasks("shop").await["status"]["replicas"], 2);
     cluster.sh(&patch(with_container("worker", "worker:1")));
-    let workers = cluster
-        .work_until("they are adopted", busy, is_ready_with(2))
-        .await;
-    assert_eq!(workers, busy);
+    // They stay ready, although they have not reported to this operator.
+    let is_adopted = async || {
+        let fleet = cluster.tasks("shop").await;
+        condition(&fleet, "Ready").is_some() && fleet["status"]["readyReplicas"] == 2
+    };
+    cluster.until("they are adopted", is_adopted).await;
+    assert_eq!(cluster.workers("shop").await, busy);
     let is_accepted = async || cluster.report(&busy[0], "busy").await == "continue";
     cluster
         .until("the old token is accepted", is_accepted)
@@ -256,13 +300,15 @@ async fn explain_pods_that_the_server_rejects(cluster: &Cluster) {
         .await;
 }
 
-async fn drain_and_delete(cluster: &mut Cluster) {
+async fn drain_a_node(cluster: &Cluster) {
     let node = cluster.sh("kubectl -n shop get pods -o jsonpath='{.items[0].spec.nodeName}'");
     cluster.sh(&format!("kubectl drain {node} --timeout=120s"));
     cluster
         .work_until("they are replaced", &[], is_ready_with(3))
         .await;
+}
 
+async fn delete_and_recreate(cluster: &mut Cluster) {
     // A new Fleet may meet the pods and the Lease of its namesake.
     let old = cluster.workers("shop").await;
     cluster.sh("kubectl -n shop delete fleet tasks");
@@ -277,6 +323,9 @@ async fn drain_and_delete(cluster: &mut Cluster) {
     cluster
         .until("the other Fleet has its worker", has_one)
         .await;
+    cluster.sh("kubectl -n shop delete fleet tasks");
+    let is_removed = async || !cluster.metrics().await.contains(r#"namespace="shop""#);
+    cluster.until("its metrics are removed", is_removed).await;
     let before = cluster.workers("other").await;
     let operator = cluster.take_operator();
     operator.signal(Signal::TERM);

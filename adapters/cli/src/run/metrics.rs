@@ -58,6 +58,16 @@ impl Metrics {
         text
     }
 
+    /// Removes all series of one of the operator's Fleets.
+    pub fn remove_fleet(&self, namespace: &str, fleet: &str) {
+        let prefix = format!("{{namespace=\"{namespace}\",fleet=\"{fleet}\"");
+        for family in self.families().values_mut() {
+            family
+                .series
+                .retain(|labels, _| !labels.starts_with(&prefix));
+        }
+    }
+
     fn families(&self) -> MutexGuard<'_, BTreeMap<String, Family>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -132,7 +132,11 @@ impl Cluster for SharedCluster {
 
     async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
         match &self.lease {
-            Some(lease) => lease.execute(&self.direct, request).await,
+            Some(lease) => {
+                lease
+                    .execute(&self.direct, &self.shared.lease_requests, request)
+                    .await
+            }
             None => self.direct.lease(request).await,
         }
     }

@@ -16,6 +16,7 @@ use evenkeel_core::{
 };
 use serde_json::json;
 use std::sync::Mutex;
+use tokio::sync::Semaphore;
 
 /// The duration written to the Lease: ten years. A standalone driver takes over a Lease that has
 /// been unchanged for its duration, which must not happen to one that is never renewed.
@@ -40,14 +41,14 @@ impl FleetLease {
         }
     }
 
+    /// Executes `request`. It takes a permit from `limit` if it has to reach the server.
     pub async fn execute(
         &self,
         cluster: &KubeCluster,
+        limit: &Semaphore,
         mut request: LeaseRequest,
     ) -> Result<Option<Lease>, LeaseError> {
-        if !self.term.is_active() {
-            return Err(LeaseError::Failed(Failure::TimedOut));
-        }
+        self.check_term()?;
         let is_write = match &mut request {
             LeaseRequest::Create(spec) | LeaseRequest::Replace { spec, .. } => {
                 spec.duration_s = STORED_DURATION_S;
@@ -58,7 +59,11 @@ impl FleetLease {
         let written = lock(&self.written).take();
         let lease = match written.filter(|lease| only_renews(&request, lease)) {
             Some(unchanged) => Some(unchanged),
-            None => cluster.lease(request).await?,
+            None => {
+                let _permit = limit.acquire().await;
+                self.check_term()?;
+                cluster.lease(request).await?
+            }
         };
         let mut lease = match lease {
             Some(lease) if is_write => lease,
@@ -67,6 +72,13 @@ impl FleetLease {
         self.set_owner(cluster, &mut lease).await;
         *lock(&self.written) = Some(lease.clone());
         Ok(Some(lease))
+    }
+
+    fn check_term(&self) -> Result<(), LeaseError> {
+        match self.term.is_active() {
+            true => Ok(()),
+            false => Err(LeaseError::Failed(Failure::TimedOut)),
+        }
     }
 
     /// Adds the owner reference once, so that the Lease is deleted with its Fleet.

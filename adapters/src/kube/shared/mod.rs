@@ -23,6 +23,8 @@ use tokio::sync::Semaphore;
 const MAX_WRITES: u32 = 64;
 /// Maximum number of concurrent lists. All fleets relist when the shared watch expires.
 const MAX_LISTS: usize = 16;
+/// Maximum number of concurrent requests for the fleets' Leases. All fleets read theirs after an outage.
+const MAX_LEASE_REQUESTS: usize = 32;
 
 /// The state that all fleets on one connection share.
 pub struct SharedConnection {
@@ -31,6 +33,7 @@ pub struct SharedConnection {
     pods: Arc<PodWatch>,
     writes: Semaphore,
     lists: Semaphore,
+    lease_requests: Semaphore,
 }
 
 impl SharedConnection {
@@ -47,6 +50,7 @@ impl SharedConnection {
             base,
             writes: Semaphore::new(MAX_WRITES as usize),
             lists: Semaphore::new(MAX_LISTS),
+            lease_requests: Semaphore::new(MAX_LEASE_REQUESTS),
         })
     }
 

@@ -15,9 +15,12 @@ use evenkeel_core::{
     input::{Failure, WatchEnd},
 };
 use http::Method;
+use kube::client::Body;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::{sync::Arc, time::Duration};
 use tokio::{sync::Semaphore, time::timeout};
+use tower::{BoxError, service_fn};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// The server sends a bookmark every minute, so a watch that is silent for longer is broken.
@@ -45,7 +48,7 @@ impl Objects {
         Self { base, requests }
     }
 
-    pub async fn get(&self, path: &str) -> Result<Value, ObjectError> {
+    pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, ObjectError> {
         self.request("get", Method::GET, path, None).await
     }
 
@@ -55,7 +58,11 @@ impl Objects {
     }
 
     /// Sends a JSON patch if `patch` is an array, and a merge patch otherwise.
-    pub async fn patch(&self, path: &str, patch: &Value) -> Result<Value, ObjectError> {
+    pub async fn patch<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        patch: &Value,
+    ) -> Result<T, ObjectError> {
         let content_type = match patch.is_array() {
             true => "application/json-patch+json",
             false => "application/merge-patch+json",
@@ -65,29 +72,25 @@ impl Objects {
             .await
     }
 
-    /// Passes each object of a collection to `on_item`, and returns the revision of the list.
-    pub async fn list(
-        &self,
-        collection: &str,
-        mut on_item: impl FnMut(&[u8]),
-    ) -> Result<Revision, Failure> {
-        let on_item = move |item: &[u8], _| on_item(item);
-        self.base
-            .list_pages(collection, "", REQUEST_TIMEOUT, on_item)
-            .await
+    /// Returns a kube client for lists and watches. It stays valid when the transport replaces its
+    /// own client.
+    pub fn read_only_client(&self) -> kube::Client {
+        let base = self.base.clone();
+        let service = service_fn(move |request: http::Request<Body>| {
+            let (base, path) = (base.clone(), request.uri().to_string());
+            assert_eq!(request.method(), Method::GET, "the client is read-only");
+            async move { timeout(REQUEST_TIMEOUT, forward(&base, &path)).await? }
+        });
+        kube::Client::new(service, self.base.namespace())
     }
 
-    pub async fn watch(&self, collection: &str, from: Revision) -> Result<RawWatch, WatchEnd> {
-        RawWatch::open(&self.base.transport, collection, "", from).await
-    }
-
-    async fn request(
+    async fn request<T: DeserializeOwned>(
         &self,
         verb: &'static str,
         method: Method,
         path: &str,
         content: Option<(&'static str, &Value)>,
-    ) -> Result<Value, ObjectError> {
+    ) -> Result<T, ObjectError> {
         let content = content.map(|(kind, body)| (kind, body.to_string().into_bytes()));
         let _permit = self.requests.acquire().await;
         let request = self.base.transport.request(verb, method, path, content);
@@ -108,8 +111,23 @@ impl Objects {
     }
 }
 
+/// Sends a GET request on behalf of kube. Only the response to a watch is streamed, because kube
+/// has no timeout for other responses.
+async fn forward(base: &KubeCluster, path: &str) -> Result<http::Response<Body>, BoxError> {
+    let is_watch = path.split(['?', '&']).any(|part| part == "watch=true");
+    let verb = if is_watch { "watch" } else { "list" };
+    let response = base.transport.send(verb, Method::GET, path, None).await;
+    let response = response.map_err(|error| base.transport_error(&error))?;
+    let head = http::Response::builder().status(response.code);
+    let body = match is_watch {
+        true => response.into_body(),
+        false => response.into_body().collect_bytes().await?.into(),
+    };
+    Ok(head.body(body)?)
+}
+
 /// An open watch whose events are not decoded yet.
-pub(crate) struct RawWatch {
+pub(super) struct RawWatch {
     response: Response,
     lines: Lines,
 }

@@ -7,7 +7,7 @@ use evenkeel_core::{
     output::{Cause, Notice},
     plan::{GroupStatus, Unmet},
 };
-use metrics::{counter, describe_counter, describe_gauge, gauge};
+use metrics::{Label, counter, describe_counter, describe_gauge, gauge};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// The verbs that [`Cluster::calls`](crate::port::Cluster::calls) counts.
@@ -41,7 +41,8 @@ fn all_causes() -> [Cause; 17] {
 
 /// Records the metrics of one fleet.
 pub(in crate::shell) struct Meter {
-    fleet: String,
+    /// The labels that identify the fleet.
+    fleet: Vec<Label>,
     /// The last recorded status. Gauges for entries that are missing from a newer status are set to
     /// 0.
     last: Arc<Status>,
@@ -50,55 +51,63 @@ pub(in crate::shell) struct Meter {
 }
 
 impl Meter {
-    pub(in crate::shell) fn new(fleet: &Name) -> Self {
+    pub(in crate::shell) fn new(fleet: &Name, namespace: Option<String>) -> Self {
         describe();
-        let fleet = fleet.to_string();
+        let namespace = namespace.map(|namespace| Label::new("namespace", namespace));
+        let fleet = Label::new("fleet", fleet.to_string());
+        let meter = Self {
+            fleet: namespace.into_iter().chain([fleet]).collect(),
+            last: Arc::default(),
+            sent: BTreeMap::new(),
+        };
         // Export every counter at 0. Prometheus cannot see the increase with which a series first
         // appears.
         for name in ["evenkeel_drains_total", "evenkeel_halts_total"] {
-            counter!(name, "fleet" => fleet.clone()).increment(0);
+            counter!(name, meter.labels(&[])).increment(0);
         }
         for cause in all_causes() {
-            counter!("evenkeel_executors_lost_total", "fleet" => fleet.clone(), "cause" => cause.name())
-                .increment(0);
+            let labels = meter.labels(&[("cause", cause.name())]);
+            counter!("evenkeel_executors_lost_total", labels).increment(0);
         }
         for verb in VERBS {
-            counter!("evenkeel_api_requests_total", "fleet" => fleet.clone(), "verb" => verb)
-                .increment(0);
+            let labels = meter.labels(&[("verb", verb)]);
+            counter!("evenkeel_api_requests_total", labels).increment(0);
         }
-        Self {
-            fleet,
-            last: Arc::default(),
-            sent: BTreeMap::new(),
-        }
+        meter
+    }
+
+    /// Returns the fleet's labels, followed by `more`.
+    fn labels(&self, more: &[(&'static str, &str)]) -> Vec<Label> {
+        let more = more
+            .iter()
+            .map(|&(key, value)| Label::new(key, value.to_owned()));
+        self.fleet.iter().cloned().chain(more).collect()
     }
 
     /// Exports a new group's series at 0.
     fn add_group(&self, group: &Group) {
-        let labels = [("fleet", self.fleet.clone()), ("group", group.to_string())];
-        counter!("evenkeel_executors_started_total", &labels).increment(0);
+        let group = ("group", &**group);
+        counter!("evenkeel_executors_started_total", self.labels(&[group])).increment(0);
         // Alerts recognize the leader among a fleet's drivers by this series being 0.
-        let no_lease = [("reason", variant_name(&Unmet::NoLease))];
-        gauge!("evenkeel_unmet", &[&labels[..], &no_lease].concat()).set(0);
+        let labels = self.labels(&[group, ("reason", &variant_name(&Unmet::NoLease))]);
+        gauge!("evenkeel_unmet", labels).set(0);
     }
 
     pub(in crate::shell) fn notice(&self, notice: &Notice) {
-        let fleet = || self.fleet.clone();
-        match notice {
-            Notice::Started { group, .. } => {
-                counter!("evenkeel_executors_started_total", "fleet" => fleet(), "group" => group.to_string())
-                    .increment(1);
-            }
-            Notice::Lost { cause, .. } => {
-                counter!("evenkeel_executors_lost_total", "fleet" => fleet(), "cause" => cause.name())
-                    .increment(1);
-            }
-            Notice::Drain { .. } => {
-                counter!("evenkeel_drains_total", "fleet" => fleet()).increment(1);
-            }
-            Notice::Halted => counter!("evenkeel_halts_total", "fleet" => fleet()).increment(1),
-            _ => {}
-        }
+        let (name, label) = match notice {
+            Notice::Started { group, .. } => (
+                "evenkeel_executors_started_total",
+                Some(("group", &**group)),
+            ),
+            Notice::Lost { cause, .. } => (
+                "evenkeel_executors_lost_total",
+                Some(("cause", cause.name())),
+            ),
+            Notice::Drain { .. } => ("evenkeel_drains_total", None),
+            Notice::Halted => ("evenkeel_halts_total", None),
+            _ => return,
+        };
+        counter!(name, self.labels(label.as_slice())).increment(1);
     }
 
     /// Updates the gauges from `status`, unless it has already been recorded.
@@ -106,9 +115,8 @@ impl Meter {
         if Arc::ptr_eq(status, &self.last) {
             return;
         }
-        let fleet = || self.fleet.clone();
-        gauge!("evenkeel_at_target", "fleet" => fleet()).set(if status.at_target { 1 } else { 0 });
-        gauge!("evenkeel_findings", "fleet" => fleet()).set(float(status.findings.len() as u64));
+        gauge!("evenkeel_at_target", self.labels(&[])).set(if status.at_target { 1 } else { 0 });
+        gauge!("evenkeel_findings", self.labels(&[])).set(float(status.findings.len() as u64));
         let empty = GroupStatus::default();
         let removed = self.last.groups.keys();
         let removed = removed.filter(|group| !status.groups.contains_key(*group));
@@ -125,7 +133,7 @@ impl Meter {
                     &empty
                 }
             };
-            let group = || group.to_string();
+            let group = ("group", &**group);
             for (name, value) in [
                 ("evenkeel_executors_desired", current.target),
                 ("evenkeel_executors_current", current.counting),
@@ -135,12 +143,12 @@ impl Meter {
                 ("evenkeel_executors_serving", current.serving),
                 ("evenkeel_failures", current.failures),
             ] {
-                gauge!(name, "fleet" => fleet(), "group" => group()).set(float(value));
+                gauge!(name, self.labels(&[group])).set(float(value));
             }
             for class in previous.by_class.keys().chain(current.by_class.keys()) {
                 let count = current.by_class.get(class).copied().unwrap_or(0);
-                gauge!("evenkeel_executors", "fleet" => fleet(), "group" => group(), "class" => variant_name(class))
-                    .set(float(count));
+                let labels = self.labels(&[group, ("class", &variant_name(class))]);
+                gauge!("evenkeel_executors", labels).set(float(count));
             }
             for reason in previous.unmet.keys().chain(current.unmet.keys()) {
                 // A reason that applies to the whole group is reported as 1.
@@ -148,8 +156,8 @@ impl Meter {
                     .unmet
                     .get(reason)
                     .map_or(0, |shortfall| shortfall.executors.max(1));
-                gauge!("evenkeel_unmet", "fleet" => fleet(), "group" => group(), "reason" => variant_name(reason))
-                    .set(float(count));
+                let labels = self.labels(&[group, ("reason", &variant_name(reason))]);
+                gauge!("evenkeel_unmet", labels).set(float(count));
             }
         }
         self.last = status.clone();
@@ -161,8 +169,11 @@ impl Meter {
             return;
         }
         for (verb, count) in &sent {
-            counter!("evenkeel_api_requests_total", "fleet" => self.fleet.clone(), "verb" => *verb)
-                .absolute(*count);
+            counter!(
+                "evenkeel_api_requests_total",
+                self.labels(&[("verb", verb)])
+            )
+            .absolute(*count);
         }
         self.sent = sent;
     }
