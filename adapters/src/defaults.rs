@@ -120,6 +120,8 @@ pub fn group() -> GroupConfig {
         more_disk: None,
         price: None,
         pool: false,
+        pool_size: None,
+        max_hire: None,
         self_reporting: None,
     }
 }

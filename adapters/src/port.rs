@@ -199,7 +199,8 @@ pub trait Cluster: Send + Sync + 'static {
     fn calls(&self) -> BTreeMap<&'static str, u64>;
 }
 
-/// A stream of an executor's output. Chunks may end in the middle of a line or a character.
+/// A stream of an executor's output. Chunks may end in the middle of a line or a character. An
+/// empty chunk means that output may have been lost at that point, for example by rotation.
 pub type LogText = BoxStream<'static, io::Result<Vec<u8>>>;
 
 /// Options for reading an executor's output.
@@ -356,6 +357,9 @@ pub struct Lease {
 /// The Lease annotation that stores the executor numbering. It outlives the fleet, so that numbers
 /// are never reused.
 pub(crate) const NUMBERS_ANNOTATION: &str = "evenkeel.dev/numbers";
+
+/// The variable by which a process's pod asks for its private working directory as its `TMPDIR`.
+pub(crate) const PRIVATE_TMPDIR_ENV_VAR: &str = "EVENKEEL_PRIVATE_TMPDIR";
 
 /// The contents of a Lease.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -346,10 +346,34 @@ pub struct GroupConfig {
     /// of a hired executor never counts as a failure.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub pool: bool,
+    /// Set if the pool adjusts the group's target to the demand (POOL). Only the pool reads this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pool_size: Option<PoolSize>,
+    /// The time after which the pool ends a hire (POOL). Only the pool reads this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_hire: Option<Span>,
     /// Set if the executors report on themselves whether they are busy (WORK). Ignored in a pool and
     /// without an engine.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub self_reporting: Option<SelfReporting>,
+}
+
+/// The size of a pool that follows the demand (POOL).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PoolSize {
+    /// The number of executors to keep waiting, in addition to the hired ones.
+    pub waiting: u64,
+    /// Maximum number of executors in all.
+    pub max: u64,
+}
+
+impl PoolSize {
+    /// Keeps `waiting` executors waiting, but at most `max` in all.
+    #[must_use]
+    pub const fn new(waiting: u64, max: u64) -> Self {
+        Self { waiting, max }
+    }
 }
 
 /// The timeouts of a group whose executors report on themselves (WORK).

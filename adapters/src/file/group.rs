@@ -16,7 +16,10 @@ use crate::{
 };
 use evenkeel_core::{
     Span,
-    config::{Claims, GroupConfig, More, Replace, Resize, Roll, RollPolicy, SelfReporting, Shrink},
+    config::{
+        Claims, GroupConfig, More, PoolSize, Replace, Resize, Roll, RollPolicy, SelfReporting,
+        Shrink,
+    },
     input::GroupWish,
 };
 use serde::{Deserialize, Deserializer, de::Error};
@@ -75,13 +78,18 @@ keys! {
         /// Whether executors wait for a client to hire them. Lowering the target removes waiting
         /// executors.
         pool: bool => pool | "POOL" | "SWITCH" | "`false`" | "true",
+        /// With `pool`, makes the target follow the demand. Replaces `target`.
+        pool_size: Option<PoolSizeKeys> | "POOL" | "a map" | "the size is `target`" | "",
+        /// With `pool`, the time after which a hired executor is deleted.
+        max_hire: OrNever => max_hire | "POOL" | "a duration, not 0, or `never`" | "`never`" | "8h",
         /// Whether workers report on themselves. A lower target or a rollout then spares busy ones.
         self_reporting: bool | "WORK" | "SWITCH" | "`false`" | "true",
         /// With `self_reporting`, an older `idle` report counts as busy.
         report_timeout: Option<Duration> | "WORK" | "a duration, not 0" | "implied `30s`" | "1m",
         /// With `self_reporting`, how long a lower target or a rollout waits for a chosen worker.
         busy_timeout: Option<OrNever> | "WORK" | "OR_NEVER" | "implied `never`" | "6h",
-        /// With `cluster: process`, whether each executor starts in its own temporary directory.
+        /// With `cluster: process`, whether each executor starts in its own temporary directory. In a
+        /// pool, that is also its `TMPDIR`.
         own_folder: bool | "" | "SWITCH" | "`false`" | "true",
         /// With `cluster: process`, additional environment variables inherited from the driver.
         inherit_env: InheritEnv | "" | "`all`, or a list of names" | "`PATH`, `HOME`, `USER`, `LANG`, `TMPDIR` and `TZ`" | "[PYTHONPATH]",
@@ -330,6 +338,19 @@ impl MoreKeys {
     }
 }
 
+/// POOL: the size of a pool that follows the demand.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, expecting = "a map such as {waiting: 4, max: 50}")]
+#[non_exhaustive]
+pub struct PoolSizeKeys {
+    /// The number of executors to keep waiting, in addition to the hired ones.
+    #[serde(deserialize_with = "target")]
+    pub waiting: u64,
+    /// Maximum number of executors in all.
+    #[serde(deserialize_with = "target")]
+    pub max: u64,
+}
+
 /// The driver's environment variables that a process inherits in addition to the default set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InheritEnv {
@@ -414,6 +435,7 @@ impl GroupKeys {
                 .is_some_and(|claims| claims.keep_unusable),
             resize: self.resize.as_ref().map(ResizeKeys::config),
             minimum: self.core_minimum(),
+            pool_size: (self.pool_size.as_ref()).map(|size| PoolSize::new(size.waiting, size.max)),
             more_memory: self.more_memory.as_ref().map(MoreKeys::config),
             more_disk: self.more_disk.as_ref().map(MoreKeys::config),
             self_reporting: self.self_reporting.then(|| SelfReporting {
@@ -429,9 +451,10 @@ impl GroupKeys {
     /// Returns the group's initial desired state. `template` is the hash of its pod template.
     #[must_use]
     pub fn wish(&self, template: u64) -> GroupWish {
+        let size = self.pool_size.as_ref();
         GroupWish {
-            target: self.target,
-            maximum: self.maximum,
+            target: size.map_or(self.target, |size| size.waiting),
+            maximum: self.maximum.or(size.map(|size| size.max)),
             template,
         }
     }

@@ -44,7 +44,8 @@ pub use error::{FileError, Position};
 pub use fallback::FallbackKeys;
 pub use fleet::{ClusterKind, FleetFile, FleetKeys, GroupFile, Weather};
 pub use group::{
-    ClaimKeys, GroupKeys, InheritEnv, MoreKeys, ResizeKeys, ResourceKeys, RollKeys, ShrinkKey,
+    ClaimKeys, GroupKeys, InheritEnv, MoreKeys, PoolSizeKeys, ResizeKeys, ResourceKeys, RollKeys,
+    ShrinkKey,
 };
 pub use text::{decoded, found, text};
 pub use values::{

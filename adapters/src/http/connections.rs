@@ -16,6 +16,7 @@ use std::{
 };
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
+    sync::Notify,
     time::{Instant, Sleep, sleep, sleep_until},
 };
 
@@ -78,6 +79,7 @@ struct StreamCounts {
     open: AtomicUsize,
     /// Number of the `open` streams that have finished, but may still have unflushed data.
     finished: AtomicUsize,
+    flushed: Notify,
 }
 
 /// Guard for a long-lived stream, which may be silent for a long time or have a slow reader.
@@ -89,6 +91,11 @@ impl LongStreams {
         LongStreamGuard(self.clone())
     }
 
+    /// Waits until the connection has flushed what the server has buffered for it.
+    pub(super) async fn flushed(&self) {
+        self.0.flushed.notified().await;
+    }
+
     fn has_open(&self) -> bool {
         self.0.open.load(Relaxed) > 0
     }
@@ -97,6 +104,7 @@ impl LongStreams {
     fn mark_flushed(&self) {
         let finished = self.0.finished.swap(0, Relaxed);
         self.0.open.fetch_sub(finished, Relaxed);
+        self.0.flushed.notify_waiters();
     }
 }
 

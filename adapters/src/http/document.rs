@@ -50,7 +50,9 @@ pub(super) mod generated {
             executors::metrics,
             work::report,
             pool::standby,
+            pool::confirm,
             pool::hire,
+            pool::start,
         )
     )]
     struct Handlers;

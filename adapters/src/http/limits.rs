@@ -2,7 +2,11 @@
 //! request, so that clients cannot starve the controller.
 
 use super::{
-    Api, MAX_BODY_BYTES, MAX_LARGE_BODY_BYTES, auth::Access, peer::Peer, problem::Problem,
+    Api, MAX_BODY_BYTES, MAX_LARGE_BODY_BYTES,
+    auth::Access,
+    peer::Peer,
+    pool::{Admission, MAX_HIRE_BYTES},
+    problem::Problem,
     slots::ActiveRequest,
 };
 use axum::{
@@ -19,7 +23,8 @@ use tokio::{
     time::timeout,
 };
 
-/// Maximum number of large requests that are processed concurrently. Others wait.
+/// Maximum number of large requests that are processed concurrently. Others wait. Each user of
+/// a pool has a separate limit.
 const MAX_LARGE_REQUESTS: usize = 4;
 /// Timeout for receiving a request body.
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -51,7 +56,7 @@ impl Default for Limits {
 pub(super) async fn enforce(
     State(api): State<Api>,
     ConnectInfo(peer): ConnectInfo<Peer>,
-    request: Request,
+    mut request: Request,
     next: Next,
 ) -> Response {
     let access = request.extensions().get();
@@ -64,7 +69,13 @@ pub(super) async fn enforce(
         return busy("too many clients are waiting for responses; try again later").into_response();
     };
     let is_read_only = request.method().is_safe();
-    let (request, _permit) = match api.limits.read_request(request, by_executor).await {
+    let mut uploads = api.limits.requests.clone();
+    if let Some(Access::Hire(user)) = request.extensions().get() {
+        let admission: Arc<Admission> = api.pool.admit(&user.name, user.limit);
+        uploads = admission.uploads.clone();
+        request.extensions_mut().insert(admission);
+    }
+    let (request, _permit) = match Limits::read_request(request, by_executor, uploads).await {
         Ok(buffered) => buffered,
         Err(problem) => return problem.into_response(),
     };
@@ -82,22 +93,25 @@ fn busy(reason: &str) -> Problem {
 }
 
 impl Limits {
-    /// Buffers the request body. Returns the request, and a permit if the request is large.
+    /// Buffers the request body. Returns the request, and one of the permits in `uploads` if the
+    /// request is large.
     async fn read_request(
-        &self,
         request: Request,
         by_executor: bool,
+        uploads: Arc<Semaphore>,
     ) -> Result<(Request, Option<OwnedSemaphorePermit>), Problem> {
         let (head, body) = request.into_parts();
         let max_size = body.size_hint().upper();
         let is_large = max_size.is_none_or(|max_size| max_size > MAX_BODY_BYTES as u64);
         let max_bytes = if by_executor {
             MAX_BODY_BYTES
+        } else if let Some(Access::Hire(_)) = head.extensions.get() {
+            MAX_HIRE_BYTES
         } else {
             MAX_LARGE_BODY_BYTES
         };
         let permit = match is_large && !by_executor {
-            true => self.requests.clone().acquire_owned().await.ok(),
+            true => uploads.acquire_owned().await.ok(),
             false => None,
         };
         let timed_out = |_| {

@@ -56,6 +56,8 @@ pub use tls::{Certificate, CertificateError};
 pub use token_review::TokenReviewer;
 pub use users::PoolUser;
 
+pub use crate::pool::{PoolGroupStats, PoolStats, PoolUserStats};
+
 use crate::{Event, Handle, lock::lock};
 use api_problems::ApiProblems;
 use auth::{Auth, Tokens};
@@ -359,6 +361,12 @@ impl Server {
         self.api.problems.set(fleet, name, problem);
     }
 
+    /// Returns the state and usage of the fleet's pools.
+    #[must_use]
+    pub fn pool_stats(&self) -> PoolStats {
+        self.api.pool.stats()
+    }
+
     /// Waits for the next log line that records which user hired which executors.
     /// Cancellation-safe.
     pub async fn next_hire(&mut self) -> Option<String> {
@@ -408,6 +416,8 @@ fn router(api: Api, auth: Arc<Auth>) -> Router {
         .route("/v1/executors/{id}/metrics", post(executors::metrics))
         .route("/v1/executors/{id}/work", post(work::report))
         .route("/v1/executors/{id}/standby", post(pool::standby))
+        .route("/v1/executors/{id}/confirm", post(pool::confirm))
+        .route("/v1/executors/{id}/start", post(pool::start))
         .route(
             "/v1/hires",
             post(pool::hire).layer(DefaultBodyLimit::max(pool::MAX_HIRE_BYTES)),

@@ -214,6 +214,12 @@ impl Slot {
         has_room.then(|| ActiveRequest(self.clone()))
     }
 
+    /// Closes the connection, even if its slot was released.
+    pub fn close(&self) {
+        self.evicted.store(true, Relaxed);
+        self.waker.wake();
+    }
+
     /// Frees the slot.
     pub fn release(&self) {
         self.remove_from(&mut lock(&self.table.entries));

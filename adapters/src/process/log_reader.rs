@@ -24,6 +24,10 @@ pub(super) struct LogReader {
     /// starts.
     pub rotated_bytes: u64,
     pub offset: u64,
+    /// The log's count of rotations that may have lost output, as of the last read.
+    pub racy_rotations: u64,
+    /// Whether output may have been lost since this was last cleared.
+    pub has_gap: bool,
 }
 
 impl LogReader {

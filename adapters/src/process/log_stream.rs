@@ -39,12 +39,16 @@ pub(super) fn open(node: &Arc<Node>, pod: &str, options: LogWish) -> Result<LogT
     let text = stream::unfold(Some(state), |state| async move {
         let mut state = state?;
         match state.next().await {
-            Ok(text) if text.is_empty() => None,
-            Ok(text) => Some((Ok(text), Some(state))),
-            Err(error) => Some((Err(error), None)),
+            Ok(text) => {
+                let gap = std::mem::take(&mut state.reader.has_gap).then(Vec::new);
+                let text = Some(text).filter(|text| !text.is_empty());
+                let state = text.is_some().then_some(state);
+                Some((gap.into_iter().chain(text).map(Ok).collect(), state))
+            }
+            Err(error) => Some((vec![Err(error)], None)),
         }
     });
-    Ok(text.boxed())
+    Ok(text.flat_map(stream::iter).boxed())
 }
 
 impl LogStream {

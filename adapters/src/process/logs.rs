@@ -32,6 +32,9 @@ struct Log {
     file: Arc<File>,
     /// Total number of bytes rotated out of this log so far.
     rotated_bytes: u64,
+    /// The number of rotations during which the process was writing. What it writes between the
+    /// copy and the truncation is lost.
+    racy_rotations: u64,
     /// Whether the file has been moved or deleted. The warning is logged only when this becomes
     /// true.
     is_missing: bool,
@@ -75,6 +78,7 @@ impl Logs {
         let log = Log {
             file: Arc::new(OpenOptions::new().read(true).append(true).open(path)?),
             rotated_bytes: file_len(&self.rotated_path(name)),
+            racy_rotations: 0,
             is_missing: false,
         };
         lock(&self.open_logs).insert(name.to_owned(), log);
@@ -142,6 +146,7 @@ impl Logs {
         };
         let (mut log, rotated_path) = (&*entry.file, self.rotated_path(name));
         let mut length = log.metadata()?.len();
+        let length_before = length;
         let start = length.saturating_sub(MAX_LOG_BYTES);
         log.seek(SeekFrom::Start(start))?;
         let copy = private_file_options()
@@ -158,6 +163,7 @@ impl Logs {
         }
         log.set_len(0)?;
         entry.rotated_bytes += length;
+        entry.racy_rotations += u64::from(length > length_before);
         copy.map(drop)
     }
 
@@ -173,8 +179,11 @@ impl Logs {
             rotated_path,
             rotated_bytes,
             offset: 0,
+            racy_rotations: open_logs.get(name).map_or(0, |log| log.racy_rotations),
+            has_gap: false,
         };
         reader.offset = reader.first_offset()?;
+        reader.has_gap = tail.is_none() && reader.offset > 0;
         if let Some(lines) = tail {
             reader.offset = reader.offset_of_last_lines(lines)?;
         }
@@ -186,8 +195,13 @@ impl Logs {
         let open_logs = lock(&self.open_logs);
         if let Some(log) = open_logs.get(&reader.name) {
             reader.rotated_bytes = log.rotated_bytes;
+            reader.has_gap |= reader.racy_rotations != log.racy_rotations;
+            reader.racy_rotations = log.racy_rotations;
         }
-        reader.next()
+        let before = reader.offset;
+        let text = reader.next()?;
+        reader.has_gap |= reader.offset != before + text.len() as u64;
+        Ok(text)
     }
 }
 

@@ -3,6 +3,7 @@
 use super::supervisor::Supervisor;
 use crate::{
     api::{labels, quantity::Quantity},
+    port::PRIVATE_TMPDIR_ENV_VAR,
     template::{
         FieldPath,
         known::{field, fields_of},
@@ -62,6 +63,8 @@ pub(super) struct Program {
     grace_s: u32,
     /// Whether the program runs in a private working directory created for it.
     pub has_private_dir: bool,
+    /// Whether that directory is also the program's `TMPDIR`.
+    has_private_tmpdir: bool,
 }
 
 /// Removes and returns the value at `path`. The fields left in the pod afterward are those that
@@ -168,6 +171,7 @@ impl Program {
         }
         let requested = annotations[labels::INHERIT_ENV].as_str();
         let mut env = inherited_env(requested.unwrap_or_default(), std::env::vars_os());
+        let mut sets_tmpdir = false;
         for variable in take_field(container, &["env"])
             .as_array()
             .into_iter()
@@ -187,8 +191,11 @@ impl Program {
                 ));
             }
             let value = expand(&text(&variable["value"]), &env);
+            sets_tmpdir |= name == "TMPDIR";
             env.insert(name.into(), value);
         }
+        let is_requested = env.remove(OsStr::new(PRIVATE_TMPDIR_ENV_VAR)).is_some();
+        let has_private_tmpdir = is_requested && !sets_tmpdir;
         let argv = ["command", "args"].map(|key| take_field(container, &[key]));
         let argv = argv.iter().filter_map(Value::as_array).flatten();
         let argv: Vec<_> = argv.map(|arg| expand(&text(arg), &env)).collect();
@@ -218,6 +225,7 @@ impl Program {
             working_dir,
             grace_s,
             has_private_dir,
+            has_private_tmpdir,
         })
     }
 
@@ -282,7 +290,12 @@ impl Program {
         if let Some(message) = self.start_problem() {
             return Err(io::Error::new(io::ErrorKind::InvalidInput, message));
         }
-        let env = self.env.clone().into_iter();
+        let mut env = self.env.clone();
+        if let Some(private_dir) = private_dir.filter(|_| self.has_private_tmpdir) {
+            // Temporary files are then removed with the executor, and no other executor sees them.
+            env.insert("TMPDIR".into(), std::path::absolute(private_dir)?.into());
+        }
+        let env = env.into_iter();
         let working_dir = private_dir.or(self.working_dir.as_deref());
         Supervisor::start(
             &self.argv,

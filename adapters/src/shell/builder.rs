@@ -407,6 +407,7 @@ impl FleetBuilder {
             pending_reasons: pending_reasons.clone(),
             numbers: numbers.clone(),
             desired,
+            pool_pods: Arc::default(),
             _alive: Arc::new(alive_tx),
         };
         let mut task = Task {
@@ -438,6 +439,7 @@ impl FleetBuilder {
             handles_dropped,
             tasks,
             lost: LostExecutors::default(),
+            retained_pods: Default::default(),
             streams: BTreeMap::new(),
             diagnostics: DiagnosticTracker::default(),
             meter: Meter::new(&fleet, self.metrics_namespace),

@@ -9,7 +9,7 @@ use super::{
     },
     lease::numbers::Numbers,
     reporting::pending_reasons::PendingReasons,
-    task::{clock::Clock, message::Message},
+    task::{clock::Clock, message::Message, pool_pods::SharedPoolPods},
 };
 use crate::{
     lock::lock,
@@ -247,6 +247,7 @@ pub struct Handle {
     pub(super) pending_reasons: PendingReasons,
     pub(super) numbers: Numbers,
     pub(super) desired: Arc<Mutex<DesiredState>>,
+    pub(super) pool_pods: Arc<Mutex<SharedPoolPods>>,
     /// Closes when the last handle is dropped.
     pub(super) _alive: Arc<oneshot::Sender<()>>,
 }

@@ -65,6 +65,8 @@ pub use record::{
     flight::{ReplayError, Replayed, Sink, is_record, replay},
 };
 pub use reporting::pending_reasons::{Reasons, Said};
+#[cfg(feature = "http")]
+pub(crate) use task::pool_pods::PodRetention;
 
 // Used by the simulator and the CLI. Engines do not need these.
 #[doc(hidden)]

@@ -2,9 +2,9 @@
 //! connections. It checks two invariants:
 //!
 //! - **P1**: no executor is hired twice, even if it reconnects as if it were free. No request gets
-//!   more executors than it asked for, or is served before an earlier request. No user exceeds
-//!   their limit. No client loses an executor that it holds, or that it held when it recently
-//!   disconnected.
+//!   more executors than it asked for, or is served before an earlier request of its user or that
+//!   of a user who holds less. No user exceeds their limit. No client loses an executor that it
+//!   holds, or that it held when it recently disconnected.
 //! - **P2**: nothing is leaked. Eventually, every client has been served and notified of each
 //!   executor's exit, no hired executor is still running, and all other executors are available.
 
@@ -267,13 +267,23 @@ impl PoolEngine {
                 }
             }
             Step::Kept(hire, executor) => self.assign(hire, executor),
-            Step::Tell(hire, Notice::Lost { executor, .. }) => {
+            Step::Tell(hire, Notice::Lost { executor, .. })
+            | Step::Ended(hire, Notice::Lost { executor, .. }, _) => {
                 let request = self.requests.get_mut(&hire);
                 request.map(|request| request.holds.remove(&executor));
                 self.client_for(hire)
                     .map(|client| client.held.remove(&executor));
             }
             Step::Tell(..) => {}
+            Step::Scale(..)
+            | Step::Reserved(..)
+            | Step::Send(..)
+            | Step::Confirmed(..)
+            | Step::Requeued(..)
+            | Step::Ended(..)
+            | Step::Waiting(..)
+            | Step::Refused(..)
+            | Step::Close(_) => ctx.breaks("P1", format!("no request has asked for {step:?}")),
             Step::Done(hire) => {
                 let user = self.requests.remove(&hire).map(|request| request.user);
                 let is_done = |client: &mut Client| client.needed == 0 && client.held.is_empty();
@@ -314,15 +324,25 @@ impl PoolEngine {
                 let (name, limit) = USERS[request.user];
                 let same_user = requests().filter(|(_, other)| other.user == request.user);
                 let held: usize = same_user.map(|(_, other)| other.holds.len()).sum();
-                let is_waiting =
-                    |other: &Request| other.unfilled > 0 && USERS[other.user].1.is_none();
+                let comes_first = |id: &HireId, other: &Request| {
+                    let (name, limit) = USERS[other.user];
+                    // This includes executors whose client is disconnected.
+                    let hirers = self.hired.iter().filter_map(|id| self.pool.hirer(*id));
+                    let other_held = hirers.filter(|hirer| ***hirer == *name).count();
+                    let is_below_limit = limit.is_none_or(|limit| (other_held as u64) < limit);
+                    other.unfilled > 0
+                        && match other.user == request.user {
+                            true => id < hire,
+                            false => is_below_limit && other_held < held,
+                        }
+                };
                 if limit.is_some_and(|limit| held as u64 >= limit) {
                     Some(format!(
                         "user {name} got executor {executor} in excess of their limit"
                     ))
-                } else if requests().any(|(id, other)| id < hire && is_waiting(other)) {
+                } else if requests().any(|(id, other)| comes_first(id, other)) {
                     Some(format!(
-                        "user {name} got executor {executor} ahead of an earlier request"
+                        "user {name} got executor {executor} ahead of a request that comes first"
                     ))
                 } else {
                     None

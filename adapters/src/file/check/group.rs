@@ -32,6 +32,7 @@ pub(super) fn check_features(
     if group.pool {
         check_pool(&path.then("pool"), keys, diagnostics);
     }
+    check_pool_limits(group, path, diagnostics);
     check_self_reporting(group, path, keys, diagnostics);
     check_resize(group, path, keys, diagnostics);
     check_resource_increases(group, path, keys, diagnostics);
@@ -47,6 +48,28 @@ fn check_pool(path: &FieldPath, keys: &ConfigKeys, diagnostics: &mut Diagnostics
         let message = "with config.max_idle, a pool that is unused for that long has no executors until \
              its target changes";
         diagnostics.warn(path.clone(), message);
+    }
+}
+
+fn check_pool_limits(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
+    if group.max_hire.0 == Some(Span(0)) {
+        let message = "0 would end every hire immediately; use a value such as 8h, or never";
+        diagnostics.error(path.then("max_hire"), message);
+    } else if group.max_hire.0.is_some() && !group.pool {
+        diagnostics.warn(path.then("max_hire"), "has no effect without pool: true");
+    }
+    let Some(size) = &group.pool_size else {
+        return;
+    };
+    let path = path.then("pool_size");
+    if !group.pool {
+        diagnostics.error(path, "requires pool: true");
+    } else if group.target > 0 {
+        let message = "conflicts with target, because the pool sets the target; remove one of them";
+        diagnostics.error(path, message);
+    } else if size.max < size.waiting {
+        let message = format!("{} is less than waiting ({})", size.max, size.waiting);
+        diagnostics.error(path.then("max"), message);
     }
 }
 

@@ -64,6 +64,8 @@ groups.NAME.resize.percent | SIZE | a whole number of percent, at least 1 | `10`
 groups.NAME.resize.max | SIZE | a quantity above 0: `8Gi` | no bound | 8Gi | Maximum memory limit.
 groups.NAME.more_memory.factor | MORE | a number above 1, up to 10 | implied `1.5` | 2 | Multiplier for the memory limit.
 groups.NAME.more_memory.max | MORE | a quantity above 0: `16Gi` | must be given | 16Gi | Maximum memory limit.
+groups.NAME.pool_size.waiting | POOL | a whole number | must be given | 4 | Executors to keep waiting, besides the hired ones.
+groups.NAME.pool_size.max | POOL | a whole number, at least `waiting` | must be given | 50 | Maximum executors in all.
 groups.NAME.more_disk.factor | MORE | a number above 1, up to 10 | implied `1.5` | 2 | Multiplier for the disk limits.
 groups.NAME.more_disk.max | MORE | a quantity above 0: `100Gi` | must be given | 100Gi | Maximum disk limit.
 groups.NAME.resources.cpu | | QUANTITY | no request | 500m | The CPU request. Spare cores may be used too.

@@ -152,6 +152,11 @@ fn minimal_doc(key: &Key) -> Doc {
             &[("more_memory.max", "8Gi"), ("resources.memory", "4Gi")]
         }
         ["groups", _, "more_disk", ..] => &[("more_disk.max", "8Gi")],
+        ["groups", _, "pool_size", ..] => &[
+            ("pool", "true"),
+            ("pool_size.waiting", "1"),
+            ("pool_size.max", "9"),
+        ],
         ["groups", _, "idle_timeout"] => &[("shrink", "idle")],
         ["groups", _, "report_timeout" | "busy_timeout"] => &[("self_reporting", "true")],
         ["groups", _, "minimum_timeout"] => &[("minimum", "8")],

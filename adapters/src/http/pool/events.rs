@@ -1,97 +1,202 @@
-//! The stream of JSON lines that informs a client about its hired executors.
+//! The stream of JSON lines that informs a client about its request and its executors.
 
-use super::{Api, User};
-use crate::{json as to_json, pool::Step, port::LogWish};
-use evenkeel_core::{ExecutorId, output::Notice};
+use super::{
+    Api, User, messages,
+    output::{Cursor, OutputReader, Piece},
+};
+use crate::{
+    json as to_json,
+    pool::{EndReason, HireId, Step},
+};
+use base64::{Engine, prelude::BASE64_STANDARD};
+use evenkeel_core::{
+    ExecutorId,
+    input::Shutdown,
+    output::{Cause, Notice},
+};
 use futures::{
     FutureExt,
-    future::{AbortHandle, ready},
-    stream::{self, BoxStream, Stream, StreamExt},
+    future::AbortHandle,
+    stream::{self, BoxStream, SelectAll, Stream, StreamExt},
 };
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, time::Duration};
-use tokio::{
-    sync::{mpsc, oneshot},
-    time::timeout,
-};
+use std::collections::BTreeMap;
+use tokio::sync::{mpsc, oneshot};
 
-/// How long a `lost` notice waits for the rest of the executor's output. A dead node never closes
-/// the log stream.
-const LOG_FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
-
-type Lines = BoxStream<'static, Value>;
+/// What a client has asked to be sent.
+pub(super) struct Subscription {
+    pub user: Option<User>,
+    /// Whether the request has an id, so that its client understands all notices.
+    pub is_resumable: bool,
+    /// Whether to send the executors' output.
+    pub log: bool,
+    /// How much of each kept executor's output the client already has.
+    pub cursors: BTreeMap<ExecutorId, Cursor>,
+}
 
 struct HireEvents {
     api: Api,
-    user: Option<User>,
-    /// The logs being followed, each with a handle to abort it and a receiver that resolves when it
-    /// ends. `None` if the client did not request logs.
-    logs: Option<BTreeMap<ExecutorId, (AbortHandle, oneshot::Receiver<()>)>>,
+    hire: HireId,
+    subscription: Subscription,
+    steps: mpsc::UnboundedReceiver<Step>,
+    /// For each executor whose output is sent, that output and then its `lost` notice.
+    outputs: SelectAll<BoxStream<'static, Value>>,
+    /// For the executors in `outputs` that have not ended: a handle to abort the stream, and the
+    /// sender of its `lost` notice.
+    running: BTreeMap<ExecutorId, (AbortHandle, oneshot::Sender<Value>)>,
+    is_done: bool,
 }
 
-/// Converts the pool's steps into response lines. If `log` is set, also streams the executors'
-/// output.
+/// Converts the pool's steps into response lines.
 pub(super) fn lines(
     api: Api,
-    user: Option<User>,
-    log: bool,
-    mut steps: mpsc::UnboundedReceiver<Step>,
+    hire: HireId,
+    subscription: Subscription,
+    steps: mpsc::UnboundedReceiver<Step>,
 ) -> impl Stream<Item = Value> {
-    let logs = log.then(BTreeMap::new);
-    let mut events = HireEvents { api, user, logs };
-    let steps = stream::poll_fn(move |context| steps.poll_recv(context));
-    steps.flat_map_unordered(None, move |step| match step {
-        Step::Start(_, executor) => events.hired("hired", executor, None),
-        // Earlier output was already sent over the previous connection.
-        Step::Kept(_, executor) => events.hired("kept", executor, Some(0)),
-        Step::Tell(_, notice) => events.notice(&notice),
-        Step::Report(_) | Step::Kill(..) | Step::Done(_) => stream::empty().boxed(),
+    let events = HireEvents {
+        api,
+        hire,
+        subscription,
+        steps,
+        outputs: SelectAll::new(),
+        running: BTreeMap::new(),
+        is_done: false,
+    };
+    stream::unfold(events, async |mut events| {
+        let line = events.next().await?;
+        if line["notice"] == "lost" {
+            let hire = events.hire;
+            events.api.pool.update(|pool| pool.end_was_read(hire));
+        }
+        Some((line, events))
     })
 }
 
 impl HireEvents {
-    fn hired(&mut self, kind: &str, executor: ExecutorId, tail: Option<u64>) -> Lines {
-        let receipt = self
-            .user
-            .as_ref()
-            .map(|user| user.receipts.token_for(executor));
-        let receipt = receipt.unwrap_or_else(|| executor.to_string());
-        let line = json!({"notice": kind, "executor": executor.to_string(), "receipt": receipt});
-        let line = stream::once(ready(line));
-        let Some(logs) = &mut self.logs else {
-            return line.boxed();
-        };
-        let handle = self.api.handle.clone();
-        let log = async move { handle.log(executor, LogWish { follow: true, tail }).await };
-        // If the log cannot be read, the `lost` notice still contains the last lines.
-        let log = log.map(|log| log.unwrap_or_else(|_| stream::empty().boxed()));
-        let (log, abort) = stream::abortable(log.flatten_stream());
-        let (alive, ended) = oneshot::channel();
-        logs.insert(executor, (abort, ended));
-        let mut pending = Vec::new();
-        let log = log.map(move |chunk| {
-            let _ = &alive;
-            pending.extend(chunk.unwrap_or_default());
-            json!({"notice": "log", "executor": executor.to_string(), "text": take_complete_text(&mut pending)})
-        });
-        line.chain(log).boxed()
+    async fn next(&mut self) -> Option<Value> {
+        loop {
+            tokio::select! {
+                biased;
+                step = self.steps.recv(), if !self.is_done => {
+                    if let Some(line) = self.on_step(step?) {
+                        return Some(line);
+                    }
+                }
+                Some(line) = self.outputs.next() => return Some(line),
+                else => {
+                    let is_expected = std::mem::take(&mut self.subscription.is_resumable);
+                    return is_expected.then(|| json!({"notice": "done"}));
+                }
+            }
+        }
     }
 
-    fn notice(&mut self, notice: &Notice) -> Lines {
-        let log = match (notice, &mut self.logs) {
-            (Notice::Lost { executor, .. }, Some(logs)) => logs.remove(executor),
-            _ => None,
-        };
+    fn on_step(&mut self, step: Step) -> Option<Value> {
+        match step {
+            Step::Reserved(_, executor, versions) => {
+                let mut line = self.with_receipt("reserved", executor);
+                line["versions"] = json!(*versions);
+                Some(line)
+            }
+            Step::Start(_, executor) | Step::Confirmed(_, executor) => {
+                self.follow(executor, Some(Cursor::START));
+                Some(self.with_receipt("hired", executor))
+            }
+            Step::Kept(_, executor) => {
+                // A client without an id cannot tell how much output it has, so it gets only new
+                // output.
+                let start = self.subscription.is_resumable.then_some(Cursor::START);
+                let cursor = self.subscription.cursors.remove(&executor);
+                self.follow(executor, cursor.or(start));
+                Some(self.with_receipt("kept", executor))
+            }
+            Step::Requeued(_, executor) => {
+                if let Some((output, _)) = self.running.remove(&executor) {
+                    output.abort();
+                }
+                Some(messages::requeued(executor))
+            }
+            Step::Tell(_, notice) => self.on_notice(&notice, None),
+            Step::Ended(_, notice, reason) => self.on_notice(&notice, Some(reason)),
+            Step::Waiting(_, wait) => Some(messages::waiting(wait)),
+            Step::Refused(_, refusal) => Some(messages::refused(refusal)),
+            Step::Done(_) => {
+                // Another request has reclaimed the executors that are still running.
+                self.running.values().for_each(|(output, _)| output.abort());
+                self.is_done = true;
+                None
+            }
+            Step::Report(_)
+            | Step::Kill(..)
+            | Step::Scale(..)
+            | Step::Send(..)
+            | Step::Close(_) => None,
+        }
+    }
+
+    fn with_receipt(&self, kind: &str, executor: ExecutorId) -> Value {
+        let user = self.subscription.user.as_ref();
+        let receipt = user.map(|user| user.receipts.token_for(executor));
+        let receipt = receipt.unwrap_or_else(|| executor.to_string());
+        json!({"notice": kind, "executor": executor.to_string(), "receipt": receipt})
+    }
+
+    /// Starts sending the executor's output after `cursor`, if the client has asked for output.
+    fn follow(&mut self, executor: ExecutorId, cursor: Option<Cursor>) {
+        if !self.subscription.log || self.running.contains_key(&executor) {
+            return;
+        }
+        let (send_lost, lost) = oneshot::channel::<Value>();
+        let lost = lost.shared();
+        let ended = lost.clone().map(drop).boxed().shared();
+        let reader = OutputReader::new(&self.api.handle, executor, cursor, ended);
+        let pieces = stream::unfold(reader, async |mut reader| {
+            Some((reader.next().await?, reader))
+        });
+        let (is_resumable, mut pending) = (self.subscription.is_resumable, Vec::new());
+        let id = executor.to_string();
+        let lines = pieces.map(move |piece| match piece {
+            Piece::Bytes(bytes, cursor) if is_resumable => {
+                let (data, cursor) = (BASE64_STANDARD.encode(bytes), cursor.to_string());
+                json!({"notice": "output", "executor": id, "data": data, "cursor": cursor})
+            }
+            Piece::Bytes(bytes, _) => {
+                pending.extend(bytes);
+                json!({"notice": "log", "executor": id, "text": take_complete_text(&mut pending)})
+            }
+            Piece::Gap(reason) => {
+                let message = format!("output of executor {id} may be missing: {reason}");
+                json!({"notice": "gap", "executor": id, "message": message})
+            }
+        });
+        let lost = stream::once(lost).filter_map(async |lost| lost.ok());
+        let (lines, abort) = stream::abortable(lines.chain(lost));
+        self.outputs.push(lines.boxed());
+        self.running.insert(executor, (abort, send_lost));
+    }
+
+    /// Returns the line for a notice, unless it must wait for the executor's output.
+    fn on_notice(&mut self, notice: &Notice, reason: Option<EndReason>) -> Option<Value> {
         let mut line = to_json::notice(notice);
         line["at"] = self.api.handle.now().0.into();
-        let line = async move {
-            if let Some((abort, ended)) = log {
-                let _ = timeout(LOG_FLUSH_TIMEOUT, ended).await;
-                abort.abort();
-            }
-            line
+        let Notice::Lost {
+            executor, cause, ..
+        } = notice
+        else {
+            return Some(line);
         };
-        stream::once(line).boxed()
+        let shutdown = self.api.handle.shutdown_asked();
+        let by_shutdown = matches!(cause, Cause::Killed | Cause::Released)
+            && shutdown.is_some_and(|mode| mode != Shutdown::Leave);
+        let explanation = reason.map(messages::end_reason);
+        if let Some((reason, message)) = explanation.or(by_shutdown.then(messages::shutdown)) {
+            (line["reason"], line["message"]) = (reason.into(), message.into());
+        }
+        match self.running.remove(executor) {
+            Some((_, send_lost)) => send_lost.send(line).err(),
+            None => Some(line),
+        }
     }
 }
 

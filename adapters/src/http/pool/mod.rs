@@ -1,9 +1,14 @@
 //! POOL: the routes on which executors wait and clients hire them. Both responses are long-lived
 //! streams with one JSON object per line.
 
+mod admission;
 mod events;
+mod messages;
+mod monitor;
+mod output;
 mod service;
 
+pub(super) use admission::Admission;
 pub(super) use service::PoolService;
 
 use super::{
@@ -11,42 +16,62 @@ use super::{
     auth::{Access, User},
     executor_ref,
     peer::Peer,
-    problem::Problem,
+    problem::{Problem, StatusResult},
 };
-use crate::pool::Ask;
+use crate::pool::{self, Ask, Terms, Versions, budget};
 use axum::{
     Extension, Json,
     body::{Body, Bytes},
     extract::{ConnectInfo, State, rejection::JsonRejection},
-    http::{StatusCode, header},
+    http::{HeaderMap, StatusCode, header},
     response::{IntoResponse, Response},
 };
-use evenkeel_core::{ExecutorId, Group};
+use evenkeel_core::{ExecutorId, Group, Span};
+use events::Subscription;
 use futures::{
     FutureExt,
     stream::{self, Stream, StreamExt},
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
-use service::ConnectionGuard;
-use std::{collections::BTreeMap, convert::Infallible, time::Duration};
+use service::{ConnectionGuard, Launch, MAX_PENDING_HIRES, NewHire, Rejection};
+use std::{collections::BTreeMap, convert::Infallible, sync::Arc, time::Duration};
 use tokio::time::{sleep, timeout};
 
 /// Maximum size of a hire request in bytes. The request is held in memory while it waits.
 pub(super) const MAX_HIRE_BYTES: usize = 256 << 10;
-/// Maximum number of requests per user that may be waiting for executors.
-const MAX_PENDING_HIRES: usize = 1000;
+/// Maximum number of versions that an executor or a client may state.
+const MAX_VERSIONS: usize = 16;
+/// Maximum length in bytes of a request's id, and of a version and its name.
+const MAX_NAME_BYTES: usize = 64;
+/// A response waits for its client after this many bytes, so that a stalled client costs little
+/// memory.
+const MAX_UNFLUSHED_BYTES: usize = 16 << 10;
 /// Idle time after which an empty line is sent to show that the connection is alive.
 const HEARTBEAT: Duration = Duration::from_secs(15);
 /// The user name for clients with full access.
 const OWNER: &str = "the owner";
 
+/// What a waiting executor states about itself.
+#[derive(Default, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(default)]
+pub(super) struct Standby {
+    /// The versions of the executor's software, by name.
+    versions: BTreeMap<String, String>,
+    /// Whether the executor confirms its arguments before it runs them.
+    confirms: bool,
+}
+
 /// Wait, as an executor of a pool, until hired
 ///
 /// The response has an empty line every 15 s. Its only other line is `{"args": […], "env": {…}}`:
-/// the arguments and environment that the executor must run with. If the response ends without that
-/// line, or is silent for 45 s, repeat the request. Never repeat it after receiving that line.
+/// the arguments and environment that the executor must run with. If that line has
+/// `"confirm": true`, run only after `confirm` has succeeded. If the response ends without that
+/// line, or is silent for 45 s, repeat the request. Never repeat it after starting to run: the pool
+/// would give the client's arguments to another executor.
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/standby", params(("id" = String, Path,)),
+    request_body = Option<Standby>,
     responses((status = 200, content_type = "application/x-ndjson", body = String),
         (status = 404, body = Problem, description = "The driver does not know the executor, or not yet"),
         (status = 409, body = Problem, description = "The executor's group is not a pool"))))]
@@ -54,8 +79,18 @@ pub(super) async fn standby(
     State(api): State<Api>,
     ConnectInfo(peer): ConnectInfo<Peer>,
     path: executor_ref::PathParam,
+    body: Bytes,
 ) -> Result<Response, Problem> {
     let id = executor_ref::id(&api, path)?;
+    // The body is optional, and executors written before it existed may send anything.
+    let standby: Standby = match body.trim_ascii_start().starts_with(b"{") {
+        true => Json::from_bytes(&body)?.0,
+        false => Standby::default(),
+    };
+    let standby = pool::Standby {
+        versions: versions(standby.versions)?,
+        confirms: standby.confirms,
+    };
     let snapshot = api.handle.snapshot().await?;
     let Some(executor) = snapshot.executor(id) else {
         return Err(Problem::not_found(format!("executor {id} not found")));
@@ -63,9 +98,48 @@ pub(super) async fn standby(
     if !api.handle.is_pool(executor.group()) {
         return Err(not_a_pool(executor.group()));
     }
-    let (connection, launch_spec) = api.pool.stand_by(id);
-    let launch_spec = stream::once(launch_spec).filter_map(async |launch_spec| launch_spec.ok());
-    Ok(streaming_response(&api, &peer, connection, launch_spec))
+    let (connection, launch) = api.pool.stand_by(id, standby);
+    let line = launch.map(|launch| stream::iter(launch.map(launch_line).unwrap_or_default()));
+    let line = line.flatten_stream();
+    Ok(streaming_response(&api, &peer, connection, line))
+}
+
+/// Returns the parts of the line for a hired executor, without copying the arguments.
+fn launch_line(Launch { spec, confirm }: Launch) -> Vec<Bytes> {
+    if !confirm {
+        return vec![spec];
+    }
+    let fields = spec.slice(..spec.len() - "}\n".len());
+    vec![fields, Bytes::from_static(b",\"confirm\":true}\n")]
+}
+
+/// Confirm, as an executor of a pool, the receipt of its arguments
+///
+/// Send this within 5 s, and run the arguments only after status 204. After any other result,
+/// discard them and repeat the `standby` request.
+#[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/confirm", params(("id" = String, Path,)),
+    responses((status = 204),
+        (status = 409, body = Problem, description = "The executor must not run its arguments"))))]
+pub(super) async fn confirm(State(api): State<Api>, path: executor_ref::PathParam) -> StatusResult {
+    let id = executor_ref::id(&api, path)?;
+    if api.pool.update(|pool| pool.confirm(id)) {
+        return Ok(StatusCode::NO_CONTENT);
+    }
+    let reason = format!("the pool expects no confirmation from executor {id}; do not run");
+    Err(Problem::new(StatusCode::CONFLICT, reason))
+}
+
+/// Start a reserved executor
+///
+/// Send this within 20 s of the `reserved` notice, after storing the receipt. The result is
+/// reported in the response to the hire request.
+#[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/start", params(("id" = String, Path,)),
+    responses((status = 204),
+        (status = 403, body = Problem, description = "The user does not hold the executor"))))]
+pub(super) async fn start(State(api): State<Api>, path: executor_ref::PathParam) -> StatusResult {
+    let id = executor_ref::id(&api, path)?;
+    api.pool.update(|pool| pool.start(id));
+    Ok(StatusCode::NO_CONTENT)
 }
 
 /// A request to hire executors from a pool.
@@ -89,6 +163,17 @@ pub(super) struct Hire {
     /// Whether to stream the executors' output.
     #[serde(default)]
     log: bool,
+    /// A random name for this request, of at most 64 bytes, that is the same on each reconnection.
+    /// It makes the request resumable.
+    id: Option<String>,
+    /// For each executor in `keep`, the `cursor` of the last output that the client has.
+    #[serde(default)]
+    cursors: BTreeMap<String, String>,
+    /// The client's versions, by name. Each must equal the executor's, if the executor states it.
+    #[serde(default)]
+    versions: BTreeMap<String, String>,
+    /// Maximum time to wait for executors, in milliseconds.
+    timeout_ms: Option<u64>,
 }
 
 /// Hire executors from a pool for as long as the connection stays open
@@ -97,16 +182,25 @@ pub(super) struct Hire {
 /// with `text`, and `drain` and `lost` as in `/v1/notices`. An empty line is sent every 15 s. The
 /// response ends when all executors have been hired and have terminated. If the connection closes
 /// earlier, the executors are deleted after 5 s, unless another request lists their receipts in
-/// `keep`. To return an executor, kill it.
+/// `keep`. To return an executor, kill it. `gap` reports that output may be missing, and `refused`
+/// that no more executors will come; both have a `message`.
+///
+/// A request with an `id` runs exactly once, even across a restart of the driver. Each executor is
+/// first `reserved`, and runs only after `start`. `requeued` means that it never ran and that
+/// another one will come. The client also gets `waiting` with `reason`, `place` and `message`,
+/// `output` with base64 `data` and a `cursor` instead of `log`, and finally `done`. If the response
+/// ends earlier, repeat the request with `keep`, `cursors` and the `count` that is still needed.
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/hires", request_body = Hire,
     responses((status = 200, content_type = "application/x-ndjson", body = String),
         (status = 403, body = Problem, description = "A receipt was not issued to this user"),
-        (status = 409, body = Problem, description = "The pool does not exist"),
-        (status = 429, body = Problem, description = "This user has too many pending requests"))))]
+        (status = 409, body = Problem, description = "The pool does not exist, or has other versions"),
+        (status = 429, body = Problem, description = "This user has too many or too large pending requests"))))]
 pub(super) async fn hire(
     State(api): State<Api>,
     ConnectInfo(peer): ConnectInfo<Peer>,
     Extension(access): Extension<Access>,
+    admission: Option<Extension<Arc<Admission>>>,
+    headers: HeaderMap,
     hire: Result<Json<Hire>, JsonRejection>,
 ) -> Result<Response, Problem> {
     let Json(hire) = hire?;
@@ -119,31 +213,102 @@ pub(super) async fn hire(
         .keep
         .iter()
         .map(|receipt| verify_receipt(user.as_ref(), receipt));
-    let request = Ask {
+    let ask = Ask {
         user: user.as_ref().map_or(OWNER.into(), |user| user.name.clone()),
         limit: user.as_ref().and_then(|user| user.limit),
-        group: match count {
-            0 => Group::default(),
-            _ => select_pool(&api, hire.group.as_deref())?,
+        group: match select_pool(&api, hire.group.as_deref()) {
+            // The client may reclaim executors of a group that has been removed.
+            Err(_) if count == 0 || (hire.id.is_some() && !hire.keep.is_empty()) => {
+                Group::default()
+            }
+            group => group?,
         },
         count,
         keep: keep.collect::<Result<_, _>>()?,
     };
-    if count > 0 && api.pool.read(|pool| pool.waiting(&request.user)) >= MAX_PENDING_HIRES {
-        let reason = format!(
-            "too many pending requests: {} already has {MAX_PENDING_HIRES}",
-            request.user
-        );
-        return Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, reason));
+    let subscription = Subscription {
+        user,
+        is_resumable: hire.id.is_some(),
+        log: hire.log,
+        cursors: cursors(&hire)?,
+    };
+    let length = headers.get(header::CONTENT_LENGTH);
+    let length = length.and_then(|length| length.to_str().ok()?.parse().ok());
+    let name = ask.user.clone();
+    let new = NewHire {
+        ask,
+        launch_spec: launch_spec(&hire)?,
+        cost: budget::cost(length.unwrap_or(MAX_HIRE_BYTES), hire.log),
+        terms: terms(hire)?,
+        slot: peer.slot.clone(),
+        admission: admission.map(|admission| admission.0),
+    };
+    let accepted = api.pool.hire(new);
+    let (id, connection, steps) = accepted.map_err(|rejection| rejected(rejection, &name))?;
+    // Extend the idle timeout, because the client may read slowly.
+    let stream_guard = peer.long_streams.begin();
+    let lines = events::lines(api.clone(), id, subscription, steps).map(move |event| {
+        let _ = &stream_guard;
+        as_line(&event)
+    });
+    Ok(streaming_response(&api, &peer, connection, lines))
+}
+
+fn rejected(rejection: Rejection, user: &str) -> Problem {
+    let (status, reason) = match rejection {
+        Rejection::Outdated => (
+            StatusCode::SERVICE_UNAVAILABLE,
+            format!("the permissions of {user} changed during the request; try again"),
+        ),
+        Rejection::TooManyRequests => (
+            StatusCode::TOO_MANY_REQUESTS,
+            format!("too many pending requests: {user} already has {MAX_PENDING_HIRES}"),
+        ),
+        Rejection::OverBudget => (
+            StatusCode::TOO_MANY_REQUESTS,
+            format!(
+                "pending requests fill the pool's {} MiB, and {user} has the largest share; try \
+                 again later",
+                budget::BUDGET_BYTES >> 20
+            ),
+        ),
+        Rejection::VersionMismatch(reason) => (StatusCode::CONFLICT, reason),
+    };
+    Problem::new(status, reason)
+}
+
+fn invalid(reason: impl Into<String>) -> Problem {
+    Problem::new(StatusCode::UNPROCESSABLE_ENTITY, reason)
+}
+
+fn terms(hire: Hire) -> Result<Terms, Problem> {
+    if (hire.id.as_ref()).is_some_and(|id| id.is_empty() || id.len() > MAX_NAME_BYTES) {
+        return Err(invalid(format!("id: expected 1 to {MAX_NAME_BYTES} bytes")));
     }
-    let (connection, steps) = api.pool.hire(request, launch_spec(&hire)?);
-    let events = events::lines(api.clone(), user, hire.log, steps);
-    Ok(streaming_response(
-        &api,
-        &peer,
-        connection,
-        events.map(|event| as_line(&event)),
-    ))
+    Ok(Terms {
+        key: hire.id.map(Into::into),
+        versions: versions(hire.versions)?,
+        timeout: hire.timeout_ms.map(Span),
+    })
+}
+
+fn versions(versions: BTreeMap<String, String>) -> Result<Versions, Problem> {
+    let mut texts = versions.keys().chain(versions.values());
+    if versions.len() > MAX_VERSIONS || texts.any(|text| text.len() > MAX_NAME_BYTES) {
+        return Err(invalid(format!(
+            "versions: expected at most {MAX_VERSIONS} entries, with names and values of at most \
+             {MAX_NAME_BYTES} bytes"
+        )));
+    }
+    Ok(Arc::new(versions))
+}
+
+fn cursors(hire: &Hire) -> Result<BTreeMap<ExecutorId, output::Cursor>, Problem> {
+    let cursors = hire.cursors.iter();
+    let cursors = cursors.map(|(id, cursor)| id.parse().ok().zip(cursor.parse().ok()));
+    let reason = "cursors: expected executor ids with the cursors of their `output` notices";
+    let cursors: Option<_> = cursors.collect();
+    cursors.ok_or_else(|| invalid(reason))
 }
 
 /// Returns the executor that `receipt` was issued for. For a client with full access, the receipt
@@ -159,12 +324,8 @@ fn verify_receipt(user: Option<&User>, receipt: &str) -> Result<ExecutorId, Prob
 
 /// Returns the pool with the given name, or the only pool if no name is given.
 fn select_pool(api: &Api, name: Option<&str>) -> Result<Group, Problem> {
-    let status = api.handle.status().borrow().clone();
-    let pools = status
-        .groups
-        .keys()
-        .filter(|group| api.handle.is_pool(group));
-    let pools: Vec<&str> = pools.map(|group| &**group).collect();
+    let pools = api.handle.pools();
+    let pools: Vec<&str> = pools.iter().map(|(group, ..)| &**group).collect();
     let reason = match (name, &pools[..]) {
         (Some(name), _) if pools.contains(&name) => return Ok(name.into()),
         (None, [only]) => return Ok((*only).into()),
@@ -198,11 +359,12 @@ fn launch_spec(Hire { args, env, .. }: &Hire) -> Result<Bytes, Problem> {
     } else {
         return Ok(as_line(&json!({"args": args, "env": env})));
     };
-    Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, reason))
+    Err(invalid(reason))
 }
 
 fn as_line(value: &Value) -> Bytes {
-    format!("{value}\n").into()
+    // A boxed slice has no spare capacity.
+    format!("{value}\n").into_bytes().into_boxed_slice().into()
 }
 
 /// Streams `lines`, with empty lines as heartbeats, until they end or the server shuts down.
@@ -214,12 +376,21 @@ fn streaming_response(
 ) -> Response {
     // There is one such connection per executor, so they must not take slots from other clients.
     peer.slot.release();
+    let state = (lines.boxed(), connection, peer.long_streams.clone(), 0);
     let lines = stream::unfold(
-        (lines.boxed(), connection),
-        async |(mut lines, connection)| {
+        state,
+        async |(mut lines, connection, socket, mut unflushed)| {
+            if unflushed >= MAX_UNFLUSHED_BYTES {
+                socket.flushed().await;
+                unflushed = 0;
+            }
             let next = timeout(HEARTBEAT, lines.next()).await;
             let next = next.unwrap_or(Some(Bytes::from_static(b"\n")))?;
-            Some((Ok::<_, Infallible>(next), (lines, connection)))
+            unflushed += next.len();
+            Some((
+                Ok::<_, Infallible>(next),
+                (lines, connection, socket, unflushed),
+            ))
         },
     );
     let headers = [

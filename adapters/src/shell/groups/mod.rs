@@ -222,6 +222,17 @@ impl Handle {
         requests.templates.use_service_account(name)
     }
 
+    /// Returns the name, target and config of each desired group that is a pool (POOL).
+    #[cfg(feature = "http")]
+    pub(crate) fn pools(&self) -> Vec<(Group, u64, GroupConfig)> {
+        let desired = lock(&self.desired);
+        let pools = desired.groups.iter().filter_map(|(group, spec)| {
+            let config = Some(desired.requests.config.group(group)).filter(|config| config.pool)?;
+            Some((group.clone(), spec.target, config.clone()))
+        });
+        pools.collect()
+    }
+
     /// Returns what a new group is validated against: the fleet's config, the name of its main
     /// container if it sets one, and whether its executors are processes.
     #[cfg(feature = "http")]

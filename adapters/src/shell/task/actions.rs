@@ -8,7 +8,7 @@ use crate::token::TOKEN_ENV_VAR;
 use crate::{
     api::answer::asks_for_restricted,
     lock::lock,
-    port::{Cluster, Request},
+    port::{Cluster, PRIVATE_TMPDIR_ENV_VAR, Request},
     template::Extras,
 };
 use evenkeel_core::{
@@ -86,8 +86,13 @@ impl Task {
             deadline: Instant::now() + self.request_timeout(),
             avoidance,
         };
+        let is_retained =
+            (request.as_ref()).is_ok_and(|request| self.retain_pool_pod(&action, request));
         if self.emit_actions {
             self.emit(Event::Action { id, action });
+        }
+        if is_retained {
+            return pending.complete(Outcome::Absent, &self.inputs);
         }
         self.send(pending, request, attempt);
     }
@@ -151,9 +156,18 @@ impl Task {
     /// control API token.
     fn extras(&self, action: &Action) -> Result<Extras, Refusal> {
         let mut extras = extras_for(action, &self.controller);
-        let Action::Create { executor, .. } = action else {
+        let Action::Create {
+            executor, group, ..
+        } = action
+        else {
             return Ok(extras);
         };
+        // A pool's processes serve different users, which must not share temporary files (POOL).
+        if self.cluster.runs_processes() && self.controller.config().group(group).pool {
+            extras
+                .variables
+                .push((PRIVATE_TMPDIR_ENV_VAR, "true".to_owned()));
+        }
         extras.protect_from_autoscalers = self.controller.config().shrinking.protect_busy;
         match self.numbers.assign(*executor) {
             Ok(number) => extras.number = Some(number),

@@ -9,6 +9,7 @@ pub(in crate::shell) mod lost;
 pub(in crate::shell) mod message;
 pub(in crate::shell) mod node_avoidance;
 pub(in crate::shell) mod owner;
+pub(in crate::shell) mod pool_pods;
 pub(in crate::shell) mod target_saver;
 
 use self::{
@@ -95,6 +96,7 @@ pub(super) struct Task {
     pub handles_dropped: oneshot::Receiver<()>,
     pub tasks: JoinSet<TaskResult>,
     pub lost: LostExecutors,
+    pub retained_pods: pool_pods::RetainedPods,
     /// The lists and watches in flight, which [`Output::Close`] can abort.
     pub streams: BTreeMap<RequestId, AbortHandle>,
     pub diagnostics: DiagnosticTracker,
@@ -112,6 +114,8 @@ pub(super) enum TaskResult {
     /// The grace period of an executor reported as failed has expired. It is killed unless it has
     /// reconnected.
     GraceExpired(ExecutorId, Name, Instant),
+    /// The retention of a pool's finished pod has to be checked.
+    RetentionExpired(evenkeel_core::Uid),
     /// Whether the owner reference was set on all executors.
     OwnerSet(bool),
     /// The result of adding the owner to objects that had none.
@@ -165,6 +169,7 @@ impl Task {
             };
             if input.is_some_and(|input| self.handle_input(input)) {
                 self.flush_record();
+                self.finish_pool_cleanups().await;
                 self.meter.record_requests(self.cluster.calls());
                 self.meter.reset_gauges();
                 return Ok(());
@@ -220,6 +225,7 @@ impl Task {
                 self.enable_restricted_pods();
                 pending.complete(outcome, &self.inputs);
             }
+            TaskResult::RetentionExpired(uid) => self.on_retention_expired(uid),
             TaskResult::OwnerSet(all) => self.owner_state.all_owned &= all,
             TaskResult::OwnerRepaired(result) => self.on_owner_repaired(result),
             TaskResult::OwnerFetched(found) => self.on_owner_fetched(found),
@@ -331,6 +337,7 @@ impl Task {
     /// has finished.
     pub fn handle_input(&mut self, mut input: Input) -> bool {
         truncate_refusal(&mut input);
+        self.filter_pool_pods(&mut input);
         for report in disk::exceeded_limits(&input) {
             if self.handle_input(Input::Engine(report)) {
                 return true;
@@ -353,6 +360,7 @@ impl Task {
         let is_running = |controller: &Controller| controller.desired().shutdown.is_none();
         let may_idle_out = !matches!(input, Input::Desired(_)) && is_running(&self.controller);
         self.controller.handle(at, input);
+        self.clean_up_pool_pods_at_shutdown();
         let details_changed = self.store_details();
         if may_idle_out && !is_running(&self.controller) {
             self.handle
