@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import ssl
+import subprocess
 import threading
 import uuid
 from contextlib import ExitStack
@@ -155,3 +157,23 @@ def test_worker_runs_unprotected_if_its_group_is_not_self_reporting(driver, work
     worker.start()
     worker.task.delay("unprotected")
     until(lambda: worker.started)
+
+
+@pytest.mark.parametrize("variable", ["EVENKEEL_CA_FILE", "EVENKEEL_CA_PEM", None])
+def test_report_over_https_needs_the_drivers_ca(driver, monkeypatch, tmp_path, variable):
+    key, certificate = tmp_path / "key", tmp_path / "certificate"
+    options = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=driver -addext subjectAltName=IP:127.0.0.1"
+    subprocess.run(["openssl", *options.split(), "-keyout", key, "-out", certificate], check=True)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(certificate, key)
+    accept = driver.get_request
+
+    def accept_tls():
+        connection, address = accept()
+        return tls.wrap_socket(connection, server_side=True), address
+
+    driver.get_request = accept_tls
+    monkeypatch.setenv("EVENKEEL_URL", f"https://127.0.0.1:{driver.server_port}/prefix")
+    if variable:
+        monkeypatch.setenv(variable, str(certificate) if variable.endswith("FILE") else certificate.read_text())
+    assert celery_evenkeel._Driver().send("idle", 1) == ("continue" if variable else "wait")
