@@ -1,4 +1,4 @@
-# Celery workers that scale with their queue. The operator is installed as docs/workers.md describes.
+# Celery workers that scale with their tasks, from 0 to 10. Install the operator and KEDA first: see docs/workers.md.
 apiVersion: evenkeel.dev/v1alpha1
 kind: Fleet
 metadata:
@@ -9,7 +9,7 @@ spec:
       containers:
       - name: worker
         image: registry.example/tasks:1
-        command: [celery, --app=tasks, worker]
+        command: [celery, --app=tasks, worker, --concurrency=1]
 ---
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
@@ -17,6 +17,13 @@ metadata:
   name: tasks
 spec:
   scaleTargetRef: {apiVersion: evenkeel.dev/v1alpha1, kind: Fleet, name: tasks}
+  maxReplicaCount: 10
+  advanced:
+    scalingModifiers: {formula: queued + running, target: "1"}
   triggers:
-  - type: redis
-    metadata: {address: "redis.shop.svc:6379", listName: celery, listLength: "1"}
+  - name: queued
+    type: redis
+    metadata: {address: "redis.shop.svc:6379", listName: celery}
+  - name: running
+    type: redis
+    metadata: {address: "redis.shop.svc:6379", listName: unacked}

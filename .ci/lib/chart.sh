@@ -1,12 +1,22 @@
 # shellcheck shell=bash
-# chart_tests PYTEST-ARGUMENT...: runs tests of adapters/helm/tests on a real node.
-chart_tests() {
-  local PATH=$PWD/target/chart-python/bin:$PATH
-  local -x EVENKEEL_BIN=$PWD/target/release/evenkeel
-  { command -v helm && command -v redis-server; } || { echo "these tests need helm and redis-server"; return 1; }
-  .ci/run assets
-  cargo build --locked --release
-  python3 -m venv target/chart-python
-  pip install -q pytest 'celery[redis]'
-  tests/node/up.sh pytest -p no:cacheprovider adapters/helm/tests "$@"
+# prepare_chart_tests: builds the node, and puts Helm, Redis and a Python with Celery on the PATH. Needs micromamba. Builds the
+# command too, unless EVENKEEL_BIN is set.
+prepare_chart_tests() {
+  local tools=$PWD/target/chart-tools python=$PWD/target/chart-python
+  # Helm 4 is the first version whose --wait reads the conditions of custom resources.
+  [ -x "$tools/bin/helm" ] || micromamba create -q -y -p "$tools" -c conda-forge 'kubernetes-helm>=4' redis-server
+  python3 -m venv "$python"
+  export PATH=$python/bin:$tools/bin:$PATH
+  pip install -q pytest 'celery[redis]' lupa pyyaml
+  install_packages pkg-config busybox=busybox-static ip=iproute2 openssl
+  pkg-config --exists libseccomp || install_packages none=libseccomp-dev
+  sh tests/control-plane/build.sh "$PWD/target/control-plane"
+  sh tests/node/build.sh "$PWD/target/node"
+  if [ -z "${EVENKEEL_BIN-}" ]; then
+    cargo build --locked --release
+    export EVENKEEL_BIN=$PWD/target/release/evenkeel
+  fi
 }
+
+# chart_tests PYTEST-ARGUMENT...: runs tests of adapters/helm/tests on a real node.
+chart_tests() { tests/node/up.sh pytest -v -p no:cacheprovider adapters/helm/tests "$@"; }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# The Helm chart, the probe, and Celery under the HPA.
+# The Helm chart, the probe, Argo CD's health check, and Celery under the HPA.
 source .ci/lib/common.sh
 source .ci/lib/chart.sh
 
+prepare_chart_tests
 chart_tests -k 'not keda'

@@ -1,26 +1,29 @@
-"""A Celery application that counts in Redis how often each task starts and finishes."""
+"""The Celery application that the workers run. It records in Redis when each task starts and finishes."""
 
+import json
+import os
+import socket
 import time
 
 import celery_evenkeel
 from celery import Celery
 from redis import Redis
 
-#: The machine's address on the pods' bridge.
-HOST = "10.89.0.1"
-
-app = Celery("tasks", broker=f"redis://{HOST}")
-app.conf.worker_prefetch_multiplier = 1
-# Without this, a worker reserves a second task while it runs one.
-app.conf.task_acks_late = True
+app = Celery("tasks", broker=os.environ["REDIS_URL"])
+app.conf.update(task_acks_late=True, worker_prefetch_multiplier=1)
 celery_evenkeel.install(app)
-redis = Redis(HOST, decode_responses=True)
+redis = Redis.from_url(os.environ["REDIS_URL"])
 
 
-@app.task
-def work(name: str) -> None:
-    """Runs until the test adds `name` to the set `released`."""
-    redis.hincrby("started", name)
-    while not redis.sismember("released", name):
+@app.task(name="work")
+def work(name: str, seconds: float | None) -> None:
+    """Sleeps for `seconds`, or without them, until `name` is in the set `released`."""
+    record("started", name)
+    time.sleep(seconds or 0)
+    while seconds is None and not redis.sismember("released", name):
         time.sleep(0.5)
-    redis.hincrby("finished", name)
+    record("finished", name)
+
+
+def record(event: str, name: str) -> None:
+    redis.rpush(event, json.dumps({"name": name, "pod": socket.gethostname(), "time": time.time()}))

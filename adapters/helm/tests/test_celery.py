@@ -1,136 +1,140 @@
-"""Tests real Celery workers under real autoscalers: tests/node/up.sh pytest adapters/helm/tests/test_celery.py -k hpa
+"""Tests real Celery workers under real autoscalers.
 
-It needs `redis-server` on the PATH, and celery[redis] in this Python. The KEDA test needs `KEDA`, a directory with KEDA's source
-and its operator built as `keda`.
+The workers' grace period is 1 s, so deleting a busy pod would kill its task. The KEDA test needs `KEDA`, a directory with KEDA's
+source and its programs `operator` and `adapter`.
 """
 
 import os
-import subprocess
-import sys
 from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
 import external_metrics
-from conftest import CHART, apply, fleet, get, kill_operator, pods, sh, until
-
-PATHS = [str(CHART.parent / "python/celery-evenkeel"), str(Path(__file__).parent)]
-sys.path[:0] = PATHS
-
-from tasks import HOST, redis, work  # noqa: E402
-
-TARGET = {"apiVersion": "evenkeel.dev/v1alpha1", "kind": "Fleet", "name": "celery"}
+from celery_workers import Queue, example, redis_server
+from cluster import HOST, apply, fleet, get, kill_operator, manifest, pods, running, sh, until, wait_for
 
 
-def celery_fleet(version):
-    """Returns a Fleet that runs this machine's Python. Its grace period is so short that deleting a busy pod kills its task."""
-    mounts = sorted({"/usr", "/lib", "/lib64", sys.base_prefix, sys.prefix, *PATHS})
-    worker = "worker --concurrency=1 --without-mingle --without-gossip --without-heartbeat"
-    container = {
-        "name": "worker",
-        "image": "busybox:1",
-        "command": [sys.executable, "-m", "celery", "--app=tasks", *worker.split()],
-        "env": [{"name": "PYTHONPATH", "value": ":".join(PATHS)}, {"name": "VERSION", "value": version}],
-        "volumeMounts": [{"name": f"v{n}", "mountPath": path, "readOnly": True} for n, path in enumerate(mounts)],
-    }
-    volumes = [{"name": f"v{n}", "hostPath": {"path": path}} for n, path in enumerate(mounts)]
-    return fleet("celery", {"terminationGracePeriodSeconds": 1, "containers": [container], "volumes": volumes})
-
-
-@contextmanager
-def running(*command, **options):
-    with subprocess.Popen(command, **options) as process:
-        try:
-            yield
-        finally:
-            process.kill()
-
-
-@pytest.fixture(autouse=True)
-def workers(tmp_path):
-    with running("redis-server", "--bind", HOST, "--protected-mode", "no", "--save", "", cwd=tmp_path):
-        until("Redis listens", lambda: f"{HOST}:6379" in sh("ss -ltn"))
-        apply(celery_fleet("1"))
-        sh("kubectl wait fleet/celery --for=condition=Reporting --timeout=5m")
-        yield
-        sh("kubectl delete hpa --all; kubectl delete fleet celery --cascade=foreground --timeout=5m")
-
-
-def submit(*names):
-    for name in names:
-        redis.sadd("submitted", name)
-        work.delay(name)
-    until(f"{names} have started", lambda: all(redis.hexists("started", name) for name in names))
-
-
-def finish(*names):
-    redis.sadd("released", *names)
-    until(f"{names} have finished", lambda: all(redis.hexists("finished", name) for name in names))
+@pytest.fixture
+def queue(tmp_path):
+    with redis_server(tmp_path):
+        yield Queue()
 
 
 def replicas():
-    return get("fleet celery")["spec"]["replicas"]
+    return get("fleet tasks")["spec"]["replicas"]
 
 
-def assert_each_task_ran_once():
-    once = dict.fromkeys(redis.smembers("submitted"), "1")
-    assert (redis.hgetall("started"), redis.hgetall("finished")) == (once, once)
+class Metric:
+    """A value for the HPA, with the number of times that it was read."""
+
+    value, reads = 3, 0
+
+    def __call__(self, _namespace):
+        self.reads += 1
+        return self.value
 
 
-def test_hpa_scale_in_rollout_and_killed_operator_lose_no_task(tmp_path):
-    # The metric is the length of the queue, which forgets running tasks: the worst case for a Deployment.
-    server = external_metrics.serve(lambda: redis.llen("celery") + redis.scard("submitted") * redis.exists("hold"), tmp_path)
-    metric = {"metric": {"name": "tasks"}, "target": {"type": "AverageValue", "averageValue": "1"}}
-    spec = {
-        "scaleTargetRef": TARGET,
-        "maxReplicas": 3,
-        "metrics": [{"type": "External", "external": metric}],
-        "behavior": {"scaleDown": {"stabilizationWindowSeconds": 0}},
-    }
-    apply({"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": {"name": "celery"}, "spec": spec})
-    # Keep the target up until every task has a worker.
-    redis.set("hold", 1)
-    submit("a", "b", "c")
-    redis.delete("hold")
-    until("the HPA scales in", lambda: replicas() == 1)
-    busy = pods("celery")
-    assert len(busy) == 3
-    finish("b")
-    until("the idle worker is gone", lambda: len(pods("celery")) == 2)
-    assert replicas() == 1, "the workers above the target must not raise it"
+def test_hpa_scale_in_rollout_and_killed_operator_lose_no_task(queue, tmp_path):
+    def keep_busy_until(what, check):
+        def submit_and_check():
+            for _ in range(4 - queue.redis.llen("celery")):
+                queue.submit(f"short-{len(queue.submitted)}", seconds=0.7)
+            return check()
 
-    kill_operator()
-    apply(celery_fleet("2"))
-    generation = get("fleet celery")["metadata"]["generation"]
-    until("the next operator has the edit", lambda: get("fleet celery")["status"]["observedGeneration"] == generation)
-    finish("a")
-    until("a new worker runs", lambda: set(pods("celery")) - set(busy))
-    submit("d")
-    finish("c", "d")
-    until("the rollout is complete", lambda: len(now := pods("celery")) == 1 and now[0] not in busy)
-    assert_each_task_ran_once()
-    sh("kubectl delete apiservice v1beta1.external.metrics.k8s.io")
-    server.shutdown()
+        until(what, submit_and_check)
+
+    metric, workers = Metric(), fleet("tasks", queue.worker_pod(grace_seconds=1))
+    with external_metrics.serving(metric, tmp_path):
+        apply(workers, external_metrics.autoscaler(workers, max_replicas=5, stabilization_seconds=0))
+        queue.start("a", "b", "c")
+
+        # Scale-in. The HPA divides by `status.replicas`, which stays above the target while the workers are busy.
+        metric.value = 1
+        until("the HPA scales in", lambda: replicas() == 1)
+        generation, reads = get("fleet tasks")["metadata"]["generation"], metric.reads
+        until("the HPA has decided twice more", lambda: metric.reads >= reads + 3)
+        after = get("fleet tasks")
+        assert (after["metadata"]["generation"], after["status"]["replicas"]) == (generation, 3)
+        queue.finish("b")
+        old = {queue.pod_of("a"), queue.pod_of("c")}
+        until("only the idle worker is gone", lambda: set(pods("tasks")) == old)
+
+        # A rollout under constant load. The operator is killed while a chosen worker still has its task.
+        metric.value = 3
+        keep_busy_until("the HPA scales out", lambda: len(pods("tasks")) == 3 and len(queue.counts("finished")) > 3)
+        (short_lived,) = set(pods("tasks")) - old
+        apply(fleet("tasks", queue.worker_pod(grace_seconds=1, version="2")))
+        keep_busy_until("a worker is chosen", lambda: any("chosen for removal" in sh(f"kubectl logs {pod}") for pod in old))
+        kill_operator()
+        queue.finish("a")
+        keep_busy_until("the next operator removes that worker", lambda: queue.pod_of("a") not in pods("tasks"))
+        assert queue.pod_of("c") in pods("tasks")
+        queue.finish("c")
+        keep_busy_until("the rollout is complete", lambda: not (old | {short_lived}) & set(pods("tasks")))
+
+        # Scale-in while short tasks are still queued.
+        metric.value = 1
+        keep_busy_until("the HPA scales in again", lambda: replicas() == 1)
+        queue.finish(*queue.submitted)
+        until("one worker is left", lambda: len(pods("tasks")) == 1)
+        queue.assert_each_task_ran_once()
+        sh("kubectl delete hpa tasks")
+    print(f"{len(queue.submitted)} tasks ran exactly once")
 
 
-def test_keda_scales_to_zero_while_a_task_runs(tmp_path):
-    keda = Path(os.environ["KEDA"])
-    sh(f"kubectl apply --server-side -f {keda}/config/crd/bases; kubectl wait crd --all --for=condition=Established")
-    sh(f"cd {tmp_path}; openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=keda -keyout tls.key -out tls.crt; cp tls.crt ca.crt")
-    environment = os.environ | {"WATCH_NAMESPACE": "", "POD_NAMESPACE": "default", "KEDA_CLUSTER_OBJECT_NAMESPACE": "default"}
-    # KEDA's operator itself scales between 0 and 1, so its metrics server is not needed.
-    with running(keda / "keda", f"--cert-dir={tmp_path}", env=environment):
-        submit("a")
-        trigger = {"type": "redis", "metadata": {"address": f"{HOST}:6379", "listName": "celery", "listLength": "1"}}
-        spec = {"scaleTargetRef": TARGET, "maxReplicaCount": 1, "pollingInterval": 1, "cooldownPeriod": 1, "triggers": [trigger]}
-        apply({"apiVersion": "keda.sh/v1alpha1", "kind": "ScaledObject", "metadata": {"name": "celery"}, "spec": spec})
+@contextmanager
+def keda(directory):
+    """Runs KEDA's operator and its metrics server as processes of this machine."""
+    source, kubeconfig = Path(os.environ["KEDA"]), os.environ["KUBECONFIG"]
+    sh(f"kubectl apply --server-side -f {source}/config/crd/bases; kubectl wait crd --all --for=condition=Established")
+    external_metrics.create_certificate(directory)
+    # This API server has no client certificate for its proxy, so its requests reach the metrics server as anonymous ones.
+    rules = [
+        {"apiGroups": [external_metrics.GROUP], "resources": ["*"], "verbs": ["get", "list"]},
+        {"nonResourceURLs": ["/apis", "/apis/*"], "verbs": ["get"]},
+    ]
+    apply(manifest("rbac.authorization.k8s.io/v1", "ClusterRole", "metrics", rules=rules))
+    sh("kubectl create clusterrolebinding metrics --clusterrole=metrics --user=system:anonymous")
+    adapter_flags = [
+        f"--secure-port={external_metrics.PORT}",
+        "--port=8082",
+        f"--metrics-service-address={HOST}:9666",
+        f"--tls-cert-file={directory}/tls.crt",
+        f"--tls-private-key-file={directory}/tls.key",
+        "--authentication-skip-lookup",
+        *(f"--{purpose}-kubeconfig={kubeconfig}" for purpose in ["lister", "authentication", "authorization"]),
+    ]
+    env = os.environ | {"WATCH_NAMESPACE": "", "POD_NAMESPACE": "default", "KEDA_CLUSTER_OBJECT_NAMESPACE": "default"}
+    with (
+        running(source / "operator", f"--cert-dir={directory}", env=env),
+        running(source / "adapter", f"--cert-dir={directory}", *adapter_flags, env=env),
+        external_metrics.registered(),
+    ):
+        yield
+        sh("kubectl delete scaledobjects --all")
+
+
+def test_keda_runs_the_example_and_scales_to_zero_while_a_task_runs(queue, tmp_path):
+    workers, scaled_object = example()
+    workers["spec"]["template"]["spec"] = queue.worker_pod(grace_seconds=1)
+    scaled_object["spec"] |= {"pollingInterval": 1, "cooldownPeriod": 1}
+    with keda(tmp_path):
+        apply(workers, scaled_object)
+        until("KEDA scales the unused Fleet to zero", lambda: replicas() == 0 and not pods("tasks"))
+        # The second task gets a worker only if the metric counts the running one.
+        queue.start("a")
+        queue.start("b")
+        assert replicas() == 2
+
+        # The length of the queue alone omits running tasks.
+        del scaled_object["spec"]["advanced"], scaled_object["spec"]["triggers"][1:]
+        apply(scaled_object)
         until("KEDA scales to zero", lambda: replicas() == 0)
-        sh("kubectl wait fleet/celery --for=condition=Ready --timeout=5m")
-        assert len(pods("celery")) == 1
-        finish("a")
-        until("the worker is gone", lambda: not pods("celery"))
-        submit("b")
-        finish("b")
-        assert_each_task_ran_once()
-        sh("kubectl delete scaledobject celery")
+        wait_for("Ready", "tasks")
+        queue.finish("b")
+        until("only the idle worker is gone", lambda: pods("tasks") == [queue.pod_of("a")])
+        assert replicas() == 0
+        queue.finish("a")
+        until("the last worker is gone", lambda: not pods("tasks"))
+        queue.assert_each_task_ran_once()

@@ -1,8 +1,8 @@
-"""Tests the chart and the probe on a real node: tests/node/up.sh pytest adapters/helm/tests/test_chart.py"""
+"""Tests the chart's installation, upgrade and permissions, and the probe."""
 
 import json
 
-from conftest import CHART, apply, fleet, get, kill_operator, pods, sh, until
+from cluster import RELEASE, apply, busybox, fleet, get, kill_operator, pods, sh, until, wait_for
 
 SERVER = "mkdir /tmp/www; echo idle >/tmp/www/state; exec httpd -f -p 8080 -h /tmp/www"
 REPORTER = """while sleep 2; do
@@ -11,56 +11,131 @@ REPORTER = """while sleep 2; do
 done"""
 
 
-def busybox(script):
-    container = {"name": "worker", "image": "busybox:1", "command": ["sh", "-c", script]}
-    return {"terminationGracePeriodSeconds": 1, "containers": [container]}
+def can_operator(request):
+    return sh(f"kubectl auth can-i {request} --as=system:serviceaccount:default:evenkeel-operator || true").strip() == "yes"
 
 
-def test_helm_waits_for_a_fleet_whose_workers_report(tmp_path):
+def variable(name, fleet_name, namespace="default"):
+    """Returns an environment variable of a Fleet's first worker."""
+    return sh(f"kubectl exec -n {namespace} {pods(fleet_name, namespace)[0]} -- sh -c 'echo ${name}'").strip()
+
+
+def report_status(sender, receiver):
+    """Returns the HTTP status of a report on the worker of one Fleet, sent with the token of another's worker.
+
+    Each argument is the name and the namespace of a Fleet. The result is `None` while the operator is unreachable.
+    """
+    url = f"{variable('EVENKEEL_URL', *receiver)}/v1/executors/{variable('EVENKEEL_EXECUTOR_ID', *receiver)}/work?state=idle"
+    script = f'wget -SqO- --post-data= --header "Authorization: Bearer $EVENKEEL_EXECUTOR_TOKEN" "{url}" 2>&1 || true'
+    output = sh(f"kubectl exec -n {sender[1]} {pods(*sender)[0]} -- sh -c '{script}'")
+    return int(output.split("HTTP/1.1 ")[1][:3]) if "HTTP/1.1 " in output else None
+
+
+def test_helm_waits_for_a_ready_fleet_and_fails_for_a_stalled_one(tmp_path):
     (tmp_path / "templates").mkdir()
     (tmp_path / "Chart.yaml").write_text("{apiVersion: v2, name: app, version: 1.0.0}")
-    (tmp_path / "templates/fleet.yaml").write_text(json.dumps(fleet("app", busybox(REPORTER), replicas=2)))
+    template = tmp_path / "templates/fleet.yaml"
+    template.write_text(json.dumps(fleet("app", busybox(REPORTER), replicas=2)))
     sh(f"helm install app {tmp_path} --wait --timeout 5m")
     assert get("fleet app")["status"]["readyReplicas"] == 2
-    sh("kubectl wait fleet/app --for=condition=Reporting --timeout=5m; helm uninstall app")
+    wait_for("Reporting", "app")
+    old = pods("app")
+
+    template.write_text(json.dumps(fleet("app", busybox(REPORTER), replicas=2, busyTimeout="soon")))
+    assert "Fleet/default/app" in sh(f"! helm upgrade app {tmp_path} --wait --timeout 20s 2>&1")
+    wait_for("Stalled", "app")
+    assert pods("app") == old
+
+    template.write_text(json.dumps(fleet("app", busybox(f"{REPORTER} # version 2"), replicas=2)))
+    sh(f"helm upgrade app {tmp_path} --wait --timeout 5m")
+    assert len(set(pods("app")) - set(old)) == 2
+    sh("helm uninstall app")
     until("the pods are deleted", lambda: not pods("app"))
 
 
 def test_probed_worker_survives_scale_in_and_a_killed_operator():
     apply(fleet("probed", busybox(SERVER), replicas=2, probe={"port": 8080, "path": "/state"}))
-    sh("kubectl wait fleet/probed --for=condition=Ready --timeout=5m")
+    wait_for("Ready", "probed")
+    until("both are seen idle", lambda: get("fleet probed")["status"]["busyReplicas"] == 0)
     busy = pods("probed")[1]
     sh(f"kubectl exec {busy} -- sh -c 'echo busy >/tmp/www/state'")
-    until("it is seen busy", lambda: get("fleet probed")["status"]["busyReplicas"] == 1)
+    until("one is seen busy", lambda: get("fleet probed")["status"]["busyReplicas"] == 1)
     kill_operator()
     sh("kubectl scale fleet/probed --replicas=0")
     until("the idle worker is gone", lambda: get("fleet probed")["status"]["replicas"] == 1)
-    assert pods("probed") == [busy]
+    until("only the busy worker is left", lambda: pods("probed") == [busy])
     sh(f"kubectl exec {busy} -- sh -c 'echo idle >/tmp/www/state'")
     until("the last worker is gone", lambda: not pods("probed"))
 
 
 def test_writing_a_fleet_requires_permission_to_create_pods():
-    sh("kubectl create rolebinding guest --clusterrole=evenkeel-edit --user=guest")
+    sh("kubectl create rolebinding guest-edit --clusterrole=evenkeel-edit --user=guest")
+    sh("kubectl create rolebinding guest-view --clusterrole=view --user=guest")
     sh("kubectl create rolebinding developer --clusterrole=edit --user=developer")
-    create = "kubectl create --dry-run=server -f - 2>&1 --as={} || true"
-    manifest = json.dumps(fleet("guest", busybox("true")))
-    for user, result in [("guest", "requires permission to create pods"), ("developer", "created")]:
-        until(result, lambda user=user, result=result: result in sh(create.format(user), manifest))
+
+    def expect(result, command, script="true"):
+        stdin = json.dumps(fleet("shared", busybox(script), replicas=0))
+        until(f"`{command}` prints `{result}`", lambda: result in sh(f"kubectl {command} 2>&1 || true", stdin))
+
+    expect("requires permission to create pods", "create -f - --dry-run=server --as=guest")
+    expect("created", "apply -f - --as=developer")
+    expect("requires permission to create pods", "apply -f - --dry-run=server --as=guest", script="false")
+    # Autoscalers have no permission to create pods either.
+    expect("scaled", "scale fleet/shared --replicas=1 --as=guest")
 
 
 def test_operator_has_no_other_permissions():
-    account = "--as=system:serviceaccount:default:evenkeel-operator"
-    for request in ["create pods -n kube-system", "list secrets", "create secrets", "patch fleets", "create roles"]:
-        assert sh(f"kubectl auth can-i {request} {account} || true").strip() == "no", request
+    assert can_operator("create pods")
+    denied = [
+        "create pods -n kube-system",
+        "list pods -A",
+        "list fleets -A",
+        "create pods --subresource=exec",
+        "list secrets",
+        "create secrets",
+        "get secret/other",
+        "patch fleets",
+        "create roles",
+        "create serviceaccounts",
+        "get nodes",
+    ]
+    assert [request for request in denied if can_operator(request)] == []
 
 
-def test_upgrade_and_reinstall_keep_workers_and_their_token_key(release):
-    apply(fleet("kept", busybox("sleep 3600"), replicas=1))
-    sh("kubectl wait fleet/kept --for=condition=Ready --timeout=5m")
-    before = pods("kept"), get("secret evenkeel-operator")["data"]
-    sh(f"helm upgrade evenkeel {CHART} {release} --set resources.requests.cpu=60m --wait --timeout 5m")
+def test_upgrade_and_reinstall_keep_workers_and_their_tokens():
+    apply(fleet("kept", busybox(REPORTER)))
+    wait_for("Reporting", "kept")
+    before, kept = pods("kept"), ("kept", "default")
+    sh(f"helm upgrade evenkeel {RELEASE} --set resources.requests.cpu=60m")
+    until("the upgraded operator accepts the token", lambda: report_status(kept, kept) == 200)
     sh("helm uninstall evenkeel --wait --timeout 5m")
-    sh(f"helm install evenkeel {CHART} {release} --wait --timeout 5m")
-    assert (pods("kept"), get("secret evenkeel-operator")["data"]) == before
-    sh("kubectl delete fleet kept")
+    assert sh("kubectl get deployments,roles,serviceaccounts,clusterroles -o name").count("evenkeel") == 0
+    sh(f"helm install evenkeel {RELEASE}")
+    until("the reinstalled operator accepts the token", lambda: report_status(kept, kept) == 200)
+    assert pods("kept") == before
+
+
+def test_second_release_runs_under_restricted_pod_security():
+    sh("kubectl create namespace second; kubectl label namespace second pod-security.kubernetes.io/enforce=restricted")
+    sh(f"helm install evenkeel {RELEASE} -n second --set clusterResources=false")
+    # Pod Security applies to the pods that the operator creates, and the Fleet's status says so.
+    apply(fleet("root", busybox("sleep 3600")), namespace="second")
+    until("the pod is rejected", lambda: "PodSecurity" in json.dumps(get("fleet root -n second")["status"].get("conditions")))
+    sh("helm uninstall evenkeel -n second --wait --timeout 5m")
+    assert get("clusterrole evenkeel-edit")
+
+
+def test_token_is_valid_only_for_its_own_fleet_in_all_namespaces():
+    sh(f"helm upgrade evenkeel {RELEASE} --set allNamespaces=true")
+    sh("kubectl create namespace east; kubectl create namespace west")
+    fleets = [("workers", "east"), ("others", "east"), ("workers", "west")]
+    for name, namespace in [*fleets, ("own", "default")]:
+        apply(fleet(name, busybox(REPORTER)), namespace=namespace)
+    for name, namespace in fleets:
+        wait_for("Reporting", name, namespace)
+    assert [report_status(fleets[0], receiver) for receiver in fleets] == [200, 401, 401]
+    # A pod in the operator's namespace could use its cluster-wide service account.
+    wait_for("Stalled", "own")
+    assert not pods("own")
+    assert not can_operator("get secret/evenkeel-operator -n east")
+    sh(f"kubectl delete fleets --all -A; helm upgrade evenkeel {RELEASE} --set allNamespaces=false")

@@ -1,0 +1,90 @@
+"""Helpers for the cluster that tests/node/up.sh runs. `helm` must be on the PATH."""
+
+import json
+import os
+import subprocess
+import time
+from contextlib import contextmanager
+from pathlib import Path
+
+CHART = Path(__file__).parents[1]
+ROOT = CHART.parents[1]
+EVENKEEL = Path(os.environ.get("EVENKEEL_BIN", ROOT / "target/debug/evenkeel"))
+#: The machine's address on the pods' bridge.
+HOST = "10.89.0.1"
+#: The arguments of `helm install` and `helm upgrade` that follow the name of the operator's release.
+RELEASE = f"{CHART} --set image=registry.example/evenkeel:1 --wait --timeout 5m"
+
+
+def sh(script, stdin=None):
+    result = subprocess.run(["bash", "-euc", script], input=stdin, capture_output=True, text=True)
+    assert result.returncode == 0, f"{script}\n{result.stdout}{result.stderr}"
+    return result.stdout
+
+
+@contextmanager
+def running(*command, **options):
+    with subprocess.Popen(command, **options) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def apply(*objects, namespace="default"):
+    sh(f"kubectl apply -n {namespace} -f -", json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
+
+
+def get(what):
+    return json.loads(sh(f"kubectl get {what} -o json"))
+
+
+def manifest(api_version, kind, name, **fields):
+    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name}} | fields
+
+
+def fleet(name, pod, **spec):
+    return manifest("evenkeel.dev/v1alpha1", "Fleet", name, spec=spec | {"template": {"spec": pod}})
+
+
+def busybox(script):
+    container = {"name": "worker", "image": "busybox:1", "command": ["sh", "-c", script]}
+    return {"terminationGracePeriodSeconds": 1, "containers": [container]}
+
+
+def pods(name, namespace="default"):
+    """Returns the names of a Fleet's pods that are not being deleted."""
+    all_pods = [pod["metadata"] for pod in get(f"pods -n {namespace}")["items"]]
+    owned = [pod for pod in all_pods if any(owner["name"] == name for owner in pod.get("ownerReferences", []))]
+    return sorted(pod["name"] for pod in owned if "deletionTimestamp" not in pod)
+
+
+def wait_for(condition, name, namespace="default"):
+    sh(f"kubectl wait -n {namespace} fleet/{name} --for=condition={condition} --timeout=5m")
+
+
+def until(what, check, timeout=300):
+    deadline = time.monotonic() + timeout
+    while not check():
+        if time.monotonic() > deadline:
+            state = sh("kubectl get -A pods,hpa; kubectl get -A fleets -o yaml; kubectl logs deploy/evenkeel-operator || true")
+            raise TimeoutError(f"timed out waiting until {what}\n{state}")
+        time.sleep(1)
+
+
+def install_operator(options=""):
+    sh(f"image registry.example/evenkeel:1 {EVENKEEL} -- /{EVENKEEL.name}")
+    sh(f"helm install evenkeel {RELEASE} {options}")
+
+
+def kill_operator():
+    """Sends SIGKILL to the operator, and waits until the kubelet has noticed."""
+    selector = "pods -l app.kubernetes.io/component=operator"
+
+    def container():
+        return get(selector)["items"][0]["status"]["containerStatuses"][0]
+
+    until("the operator is ready", lambda: container()["ready"])
+    before = container()
+    sh(f"kill -9 $(processes {get(selector)['items'][0]['metadata']['name']} operator)")
+    until("the operator has exited", lambda: container() != before)
