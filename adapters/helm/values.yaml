@@ -9,7 +9,7 @@ allNamespaces: false
 # The resource and the policy are kept on uninstall, because deleting the resource would delete all workers.
 clusterResources: true
 
-# The URL at which workers reach the operator; $(POD_IP) is replaced. The default is the chart's Service.
+# The URL at which workers reach the operator, if not at the chart's Service. Running workers keep the URL that they started with.
 advertise: ""
 
 resources:

@@ -38,7 +38,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
       - name: operator
-        image: {{ required "set image to an image of the evenkeel command" .Values.image | quote }}
+        image: {{ required "image is required: build examples/kubernetes/Dockerfile, push it, and pass --set image=NAME:TAG" .Values.image | quote }}
         args:
         - operator
         - --listen=[::]:7370
@@ -49,8 +49,6 @@ spec:
         env:
         - name: POD_NAME
           valueFrom: {fieldRef: {fieldPath: metadata.name}}
-        - name: POD_IP
-          valueFrom: {fieldRef: {fieldPath: status.podIP}}
         ports:
         - {name: http, containerPort: 7370}
         livenessProbe:
