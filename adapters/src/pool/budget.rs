@@ -15,10 +15,10 @@ const CONNECTION_BYTES: usize = 48 << 10;
 /// Estimated memory of the output that is on its way to a client.
 const OUTPUT_BYTES: usize = 96 << 10;
 
-/// Returns the estimated memory of an open request. The body counts twice, because the connection
-/// keeps the buffer into which it was read.
+/// Returns the estimated memory of an open request. The body counts three times, because the
+/// connection keeps the buffer into which it was read, and that buffer grows by doubling.
 pub fn cost(body_bytes: usize, streams_output: bool) -> usize {
-    CONNECTION_BYTES + 2 * body_bytes + if streams_output { OUTPUT_BYTES } else { 0 }
+    CONNECTION_BYTES + 3 * body_bytes + if streams_output { OUTPUT_BYTES } else { 0 }
 }
 
 /// Returns the requests to close so that the others fit into `budget`. `requests` has the id, user

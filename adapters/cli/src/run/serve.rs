@@ -9,6 +9,7 @@ use crate::{
 };
 use evenkeel::{
     Handle,
+    core::input::Shutdown,
     file::{ClusterKind, FleetFile},
     http::{Certificate, Options, Server, serve_metrics},
     kube::KubeCluster,
@@ -46,6 +47,12 @@ impl ApiListener {
         };
         if count_pools(file) > 0 {
             raise_nofile_limit();
+            if args.users_file.is_some() && file.shutdown != Shutdown::Leave {
+                print::warning(
+                    &"stopping or restarting this driver ends all users' hired executors; set \
+                      `shutdown: leave` in the fleet file to keep them",
+                );
+            }
         }
         let listen_error = |reason: &str| format!("--listen {addr}: {reason}");
         let token = args.token_file.as_deref().map(read_token).transpose()?;

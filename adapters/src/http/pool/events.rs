@@ -165,10 +165,7 @@ impl HireEvents {
                 pending.extend(bytes);
                 json!({"notice": "log", "executor": id, "text": take_complete_text(&mut pending)})
             }
-            Piece::Gap(reason) => {
-                let message = format!("output of executor {id} may be missing: {reason}");
-                json!({"notice": "gap", "executor": id, "message": message})
-            }
+            Piece::Gap(reason) => json!({"notice": "gap", "executor": id, "message": reason}),
         });
         let lost = stream::once(lost).filter_map(async |lost| lost.ok());
         let (lines, abort) = stream::abortable(lines.chain(lost));
