@@ -44,6 +44,8 @@ mod owner_on_fake;
 mod page;
 #[cfg(all(feature = "fake", feature = "http"))]
 mod pool;
+#[cfg(feature = "fake")]
+mod pool_pods_on_fake;
 #[cfg(feature = "process")]
 mod process;
 #[cfg(feature = "fake")]

@@ -21,6 +21,7 @@ mod manage;
 mod names;
 mod pool;
 mod pool_access;
+mod pool_sharing;
 mod processes;
 mod python;
 mod reload;

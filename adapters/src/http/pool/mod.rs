@@ -55,11 +55,12 @@ const OWNER: &str = "the owner";
 /// What a waiting executor states about itself.
 #[derive(Default, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(default)]
 pub(super) struct Standby {
     /// The versions of the executor's software, by name.
+    #[serde(default)]
     versions: BTreeMap<String, String>,
     /// Whether the executor confirms its arguments before it runs them.
+    #[serde(default)]
     confirms: bool,
 }
 

@@ -165,14 +165,13 @@ impl Task {
         shutdown.is_some_and(|mode| mode != Shutdown::Leave)
     }
 
-    /// Postpones `request` if `action` cleans up a finished pod of a pool. Returns whether it did.
+    /// Postpones `request` if `action` deletes a finished pod of a pool. Returns whether it did.
     pub(super) fn retain_pool_pod(&mut self, action: &Action, request: &Request) -> bool {
-        let (Action::Delete {
+        let Action::Delete {
             executor,
             uid: Some(uid),
             ..
-        }
-        | Action::MarkFinished { executor, uid }) = action
+        } = action
         else {
             return false;
         };

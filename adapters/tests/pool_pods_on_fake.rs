@@ -1,0 +1,45 @@
+//! The finished pods of a pool stay for their clients, without the controller noticing.
+
+use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, start};
+use evenkeel::{
+    Event,
+    core::{Span, config::GroupConfig, input::Shutdown, output::Notice},
+    fake::Exit,
+};
+use std::time::Duration;
+use tokio::time::sleep;
+
+#[tokio::test(start_paused = true)]
+async fn finished_pod_is_retained_and_reported_once() {
+    let (cluster, mut config) = (healthy_cluster(), no_engine());
+    let pool = GroupConfig {
+        pool: true,
+        ..evenkeel::defaults::group()
+    };
+    config.groups.insert("warm".into(), pool);
+    config.seeing.relist_every = Some(Span::seconds(7));
+    let mut fleet = start(&cluster, config, &[("warm", 1)]);
+    let pods = || cluster.world(|world| world.pods().count());
+    let finish = async |pod| {
+        sleep(Duration::from_secs(120)).await;
+        let ended = cluster.world(|world| world.end_container(pod, &Exit::with_code(0)));
+        ended.expect("the pod runs");
+        sleep(Duration::from_secs(15)).await;
+    };
+    finish("demo-exec-1-1").await;
+    assert_eq!(pods(), 2);
+    assert!(at_target(&fleet).await.findings.is_empty());
+    sleep(Duration::from_secs(10)).await;
+    assert_eq!(pods(), 1);
+    finish("demo-exec-1-2").await;
+    assert_eq!(pods(), 2);
+    shut_down(&mut fleet, Shutdown::Delete).await;
+    assert_eq!(pods(), 0);
+    let events = std::iter::from_fn(|| fleet.events.try_recv());
+    let lost = events.filter_map(|event| match event {
+        Event::Notice(Notice::Lost { executor, .. }) => Some(executor.to_string()),
+        Event::Notice(Notice::Raised(finding)) => panic!("{finding:?}"),
+        _ => None,
+    });
+    assert_eq!(lost.collect::<Vec<_>>(), ["1-1", "1-2", "1-3"]);
+}
