@@ -12,6 +12,10 @@ clusterResources: true
 # The URL at which workers reach the operator, if not at the chart's Service. Running workers keep the URL that they started with.
 advertise: ""
 
+# Whether to serve Prometheus metrics, without a token, on the pod's port `metrics` (7371). Each series has its Fleet's `namespace`,
+# so scrape them with `honorLabels`.
+metrics: true
+
 resources:
   requests: {cpu: 50m, memory: 64Mi}
   limits: {memory: 512Mi}

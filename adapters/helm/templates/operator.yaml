@@ -46,11 +46,17 @@ spec:
         {{- if .Values.allNamespaces }}
         - --all-namespaces
         {{- end }}
+        {{- if .Values.metrics }}
+        - --metrics-listen=[::]:7371
+        {{- end }}
         env:
         - name: POD_NAME
           valueFrom: {fieldRef: {fieldPath: metadata.name}}
         ports:
         - {name: http, containerPort: 7370}
+        {{- if .Values.metrics }}
+        - {name: metrics, containerPort: 7371}
+        {{- end }}
         livenessProbe:
           httpGet: {path: /healthz, port: http}
           timeoutSeconds: 5

@@ -56,6 +56,8 @@ class Queue:
 
     def events(self, kind):
         """Returns the `started` or `finished` events, each with its task's `name`, its `pod` and its `time`."""
+        failures = self.redis.lrange("failed", 0, -1)
+        assert not failures, f"tasks have raised exceptions: {failures}"
         return [json.loads(event) for event in self.redis.lrange(kind, 0, -1)]
 
     def counts(self, kind):

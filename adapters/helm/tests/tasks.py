@@ -6,7 +6,7 @@ import socket
 import time
 
 import celery_evenkeel
-from celery import Celery
+from celery import Celery, signals
 from redis import Redis
 
 app = Celery("tasks", broker=os.environ["REDIS_URL"])
@@ -23,6 +23,12 @@ def work(name: str, seconds: float | None) -> None:
     while seconds is None and not redis.sismember("released", name):
         time.sleep(0.5)
     record("finished", name)
+
+
+@signals.task_failure.connect
+def record_failure(args: list[str], exception: Exception, **_: object) -> None:
+    """Lets the tests distinguish a task that has raised an exception from one whose pod was deleted."""
+    record("failed", f"{args[0]}: {exception!r}")
 
 
 def record(event: str, name: str) -> None:

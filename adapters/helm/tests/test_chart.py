@@ -68,6 +68,15 @@ def test_probed_worker_survives_scale_in_and_a_killed_operator():
     until("the last worker is gone", lambda: not pods("probed"))
 
 
+def test_metrics_name_the_fleet_and_its_namespace():
+    apply(fleet("measured", busybox(REPORTER)))
+    wait_for("Ready", "measured")
+    pod = get("pods -l app.kubernetes.io/component=operator")["items"][0]
+    (port,) = [port["containerPort"] for port in pod["spec"]["containers"][0]["ports"] if port["name"] == "metrics"]
+    lines = sh(f"busybox wget -qO- http://{pod['status']['podIP']}:{port}/metrics").splitlines()
+    assert any('fleet="measured"' in line and 'namespace="default"' in line for line in lines)
+
+
 def test_writing_a_fleet_requires_permission_to_create_pods():
     sh("kubectl create rolebinding guest-edit --clusterrole=evenkeel-edit --user=guest")
     sh("kubectl create rolebinding guest-view --clusterrole=view --user=guest")
