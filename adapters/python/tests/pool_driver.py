@@ -10,7 +10,6 @@ import socket
 import subprocess
 import sys
 import uuid
-from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -50,9 +49,7 @@ def write_certificates(directory: Path) -> None:
 class PoolDriver:
     """Runs a pool with one user, `ada`."""
 
-    def __init__(
-        self, directory: Path, target: int, *, limit: int = 10, command: Sequence[str] = STANDBY, tls: bool = False
-    ) -> None:
+    def __init__(self, directory: Path, target: int, *, limit: int = 10, tls: bool = False, **keys: Any) -> None:
         self.directory = directory
         directory.mkdir(0o700)
         with socket.create_server(("127.0.0.1", 0)) as free:
@@ -60,7 +57,7 @@ class PoolDriver:
         self.url = f"{'https' if tls else 'http'}://{address}"
         self.ca_file = directory / "ca.crt" if tls else None
         token = uuid.uuid4().hex
-        group = {"target": target, "pool": True, "command": command, "inherit_env": "all", "own_folder": True}
+        group = {"target": target, "pool": True, "command": STANDBY, "inherit_env": "all", "own_folder": True, **keys}
         fleet = {"fleet": f"warm-{uuid.uuid4().hex[:8]}", "cluster": "process", "groups": {"dask": group}}
         files = {"owner": uuid.uuid4().hex, "ada": token, "users": f"ada {token} {limit}", "pool.json": json.dumps(fleet)}
         for name, text in files.items():

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import asyncio
 import importlib
 import os
+import ssl
 import sys
 import uuid
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 
 import dask.config
@@ -17,7 +20,7 @@ from distributed.core import rpc
 from distributed.security import Security
 
 from conftest import TIMEOUT, until
-from dask_evenkeel import EvenkeelCluster, WorkersFailed, pool_queue
+from dask_evenkeel import EvenkeelCluster, Fleet, FleetError, WorkersFailed, pool_queue
 from pool_driver import PoolDriver
 
 MakePool = Callable[..., PoolDriver]
@@ -65,21 +68,24 @@ def test_other_users_cannot_reach_the_cluster(make_pool: MakePool, make_cluster:
             return str((await peer.identity())["type"])
 
     assert cluster.security
+    tls = cluster.security.get_tls_config_for_role("worker")
     for address in (cluster.scheduler_address, worker_address):
         assert cluster.sync(identify, address, cluster.security)
         # This user trusts the cluster's certificate, which is public, but has another key.
-        other = Security.temporary()
-        other.tls_ca_file = cluster.security.tls_ca_file
+        own = Security.temporary().get_tls_config_for_role("client")
+        other = Security(
+            require_encryption=True, tls_ca_file=tls["ca_file"], tls_client_cert=own["cert"], tls_client_key=own["key"]
+        )
         for url, security in ((address, other), (address.replace("tls://", "tcp://"), Security())):
             with pytest.raises(OSError):  # noqa: PT011 (the subclass depends on the timing)
                 cluster.sync(identify, url, security)
 
     listening = [item.laddr for item in psutil.Process(worker_pid).net_connections() if item.status == "LISTEN"]
     assert [f"tls://{host}:{port}" for host, port in listening if host != "127.0.0.1"] == [worker_address]
-    assert cluster.scheduler.http_server.address == "127.0.0.1"
+    assert vars(cluster.scheduler.http_server)["address"] == "127.0.0.1"
     assert cluster.dashboard_link.startswith("http://127.0.0.1:")
     # The key is in no command line, and neither in the pool's files nor in its log.
-    key_line = cluster.security.tls_worker_key.splitlines()[1]
+    key_line = tls["key"].splitlines()[1]
     assert key_line not in str(client.submit(lambda: sys.orig_argv).result())
     assert not [file for file in pool.directory.rglob("*") if file.is_file() and key_line.encode() in file.read_bytes()]
 
@@ -115,3 +121,77 @@ def test_wrong_url_is_raised(make_pool: MakePool, monkeypatch: pytest.MonkeyPatc
 def test_timeout_fails_the_constructor_with_the_reason(make_pool: MakePool) -> None:
     with pytest.raises(WorkersFailed, match=r"no worker within 1 s: \w+"):
         EvenkeelCluster(1, pool=make_pool(0).reference(timeout=1), dashboard_address=None)
+
+
+def test_worker_that_hangs_on_exit_does_not_use_its_grace_period(make_pool: MakePool, make_cluster: MakeCluster) -> None:
+    pool = make_pool(1, grace_period=f"{TIMEOUT * 1.5:.0f}s")
+    cluster = make_cluster(1, pool=pool.reference())
+
+    async def ignore_cancellation() -> None:
+        while True:
+            with suppress(asyncio.CancelledError):
+                await asyncio.sleep(600)
+
+    cluster.get_client().run(lambda: bool(asyncio.ensure_future(ignore_cancellation())))
+    cluster.close()
+    until(lambda: pool.fleet.executor("1-1")["end"])
+
+
+def test_wait_at_the_limit_is_explained(make_pool: MakePool, make_cluster: MakeCluster, caplog: pytest.LogCaptureFixture) -> None:
+    cluster = make_cluster(1, pool=make_pool(2, limit=1).reference())
+    cluster.scale(2)
+    until(lambda: any("limit" in message and "place 1 in the queue" in message for message in caplog.messages))
+
+
+def test_waiting_tasks_survive_a_restart_of_the_pool(
+    make_pool: MakePool, make_cluster: MakeCluster, caplog: pytest.LogCaptureFixture
+) -> None:
+    pool = make_pool(0)
+    cluster = make_cluster(0, pool=pool.reference())
+    task = cluster.get_client().submit(abs, -7)
+    cluster.scale(1)
+    until(lambda: "in the queue" in caplog.text)
+    pool.crash()
+    cluster.scale(2)  # this worker's first request finds no pool
+    until(lambda: "cannot reach the pool" in caplog.text and "cannot reach the pool" in cluster.worker_log("1-2"))
+    pool.start()
+    pool.fleet.scale("dask", 2)
+    assert task.result(TIMEOUT) == 7
+    until(lambda: sorted(cluster.workers) == ["1-1", "1-2"])
+
+
+def test_other_versions_are_refused_without_a_hire(make_pool: MakePool, monkeypatch: pytest.MonkeyPatch) -> None:
+    pool = make_pool(1)
+    waiting = until(pool.waiting)
+    monkeypatch.setattr("dask_evenkeel.pool.versions", lambda: {"python": "2.7"})
+    with pytest.raises(WorkersFailed, match=r"python.*2\.7"):
+        EvenkeelCluster(1, pool=pool.reference(), dashboard_address=None)
+    assert pool.waiting() == waiting
+
+
+def test_uploaded_files_are_removed_with_the_executor(make_pool: MakePool, make_cluster: MakeCluster, tmp_path: Path) -> None:
+    cluster = make_cluster(1, pool=make_pool(1).reference())
+    (tmp_path / "private.txt").write_text("private")
+    client = cluster.get_client()
+    client.upload_file(str(tmp_path / "private.txt"), load=False)
+    uploaded = Path(client.submit(lambda: get_worker().local_directory).result(), "private.txt")
+    assert uploaded.exists()
+    cluster.close()
+    until(lambda: not uploaded.exists())
+
+
+def test_pool_with_tls_and_a_custom_ca(make_pool: MakePool, make_cluster: MakeCluster) -> None:
+    pool = make_pool(1, tls=True)
+    assert make_cluster(1, pool=pool.reference()).get_client().submit(abs, -7).result(TIMEOUT) == 7
+    with pytest.raises(ssl.SSLCertVerificationError):
+        Fleet(pool.url, token_file=pool.directory / "owner").status()
+
+
+def test_token_file_is_read_for_every_request(make_pool: MakePool, tmp_path: Path) -> None:
+    pool, token_file = make_pool(0), tmp_path / "rotating"
+    fleet = Fleet(pool.url, token_file=token_file)
+    token_file.write_text("expired\n")
+    with pytest.raises(FleetError):
+        fleet.status()
+    token_file.write_text((pool.directory / "owner").read_text() + "\n")
+    assert "dask" in fleet.status()["groups"]

@@ -202,7 +202,7 @@ class EvenkeelCluster(Scaling, PendingWorkers):
     @property
     def dashboard_link(self) -> str:
         """The URL of the scheduler's dashboard."""
-        server = self.scheduler and self.scheduler.http_server
+        server: Any = self.scheduler and self.scheduler.http_server
         if server and server.address == LOOPBACK:  # Dask assumes the scheduler's host
             return str(format_dashboard_link(LOOPBACK, server.port))
         return str(super().dashboard_link)

@@ -90,17 +90,23 @@ DRAINABLE_WORKER = WORKER.replace(
     "status = 1\n",
     FAIL_UNLOADABLE_TASKS
     + """
-import asyncio
+import asyncio, threading
 signals = dask_worker.wait_for_signals
 async def wait_unless_draining():
     received = await signals()
-    for _ in range(50):
-        states = {worker.status.name for worker in Worker._instances}
-        if "closing_gracefully" in states:
-            await asyncio.Event().wait()
-        if "running" not in states:
-            break
-        await asyncio.sleep(0.1)
+    try:
+        for _ in range(50):
+            states = {worker.status.name for worker in Worker._instances}
+            if "closing_gracefully" in states:
+                await asyncio.Event().wait()
+            if "running" not in states:
+                break
+            await asyncio.sleep(0.1)
+    finally:
+        # Dask now cancels its coroutines and waits for them. One that ignores this would use up the whole grace period.
+        watchdog = threading.Timer(10, os._exit, [128 + received])
+        watchdog.daemon = True
+        watchdog.start()
     return received
 dask_worker.wait_for_signals = wait_unless_draining
 status = 1
