@@ -12,7 +12,7 @@
 //! # }
 //! ```
 
-use crate::{json::variant_name, meaning, shell::Said};
+use crate::{json::variant_name, meaning, pool::PoolStats, shell::Said};
 use evenkeel_core::{
     Details, Group, Name, Spent, Status, Time,
     details::{Problem, Reason},
@@ -67,6 +67,10 @@ pub struct FleetStatus {
     /// The total usage of all executors so far. Present only if a price or a usage limit is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spent: Option<SpentView>,
+    /// The state and usage of the fleet's pools. Present only if the fleet has a pool, and only in
+    /// the control API's response.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pool: Option<PoolStats>,
 }
 
 /// The status of a group.

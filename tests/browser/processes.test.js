@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { launchBrowser, run, text, until, visit } from "./helpers.js";
+import { accessibilityViolations, launchBrowser, run, text, until, visit } from "./helpers.js";
 
 const FLEET = `
 fleet: laptop
@@ -34,6 +34,15 @@ groups:
   talkers:
     target: 1
     command: [sh, -c, "yes x | tr -d '[:space:]' | head -c 400000; exec sleep 86400"]
+`;
+
+// The test stands in for these executors on the standby route.
+const POOL = `
+fleet: warm
+cluster: process
+config: {healthy_after: 100ms}
+groups:
+  python: {target: 2, pool: true, command: [sleep, "86400"]}
 `;
 
 let browser;
@@ -131,5 +140,38 @@ test("shows the end of a log that has no newlines", async () => {
     await close();
   } finally {
     await long.end();
+  }
+});
+
+test("shows a pool's executors, queue and users", async () => {
+  const pool = await run(POOL);
+  const requests = new AbortController();
+  const responses = [];
+  const post = async (path, body) => {
+    const headers = { "content-type": "application/json" };
+    // The connection closes if its response is garbage-collected.
+    responses.push(await fetch(pool.url + path, { method: "POST", headers, body: JSON.stringify(body), signal: requests.signal }));
+    return responses.at(-1).ok;
+  };
+  try {
+    const { page, errors, close } = await visit(browser, pool.url);
+    const waitForRow = (table, expected) => until(`${table} shows ${expected}`, async () => {
+      const cells = await page.locator(`${table} tr > *`).allTextContents();
+      return expected.test(cells.join("|"));
+    });
+    for (const id of ["1-1", "1-2"]) await until(`${id} stands by`, () => post(`/v1/executors/${id}/standby`, {}));
+    await waitForRow("#pool-groups", /^python\|2\|0\|0\|–\|–$/);
+    assert(await post("/v1/hires", { count: 5 }));
+    await waitForRow("#pool-groups", /^python\|0\|2\|3\|\d+ s\|\d+ m?s$/);
+    await waitForRow("#pool-users", /^the owner\|2\|3\|[1-9]/);
+    await page.locator("#verdict", { hasText: "Users are waiting." }).waitFor();
+    await page.locator("#notices").getByRole("button", { name: "1-1", exact: true }).first().click();
+    await page.locator("#detail dl", { hasText: "the owner" }).waitFor();
+    assert.deepEqual(await accessibilityViolations(page), []);
+    assert.deepEqual(errors, []);
+    await close();
+  } finally {
+    requests.abort();
+    await pool.end();
   }
 });

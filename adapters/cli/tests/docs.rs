@@ -261,7 +261,8 @@ fn metrics(text: &str) -> BTreeSet<&str> {
 #[test]
 fn each_metric_is_documented() {
     let meter = page("adapters/src/shell/reporting/meter.rs");
-    let served = page("adapters/src/http/api_problems.rs");
+    let served =
+        page("adapters/src/http/api_problems.rs") + &page("adapters/src/http/pool_metrics.rs");
     let exported: BTreeSet<&str> = metrics(&meter).union(&metrics(&served)).copied().collect();
     let (documented, compatibility) = (page("docs/operating.md"), page("docs/compatibility.md"));
     let documented: BTreeSet<&str> = metrics(&documented)

@@ -168,6 +168,66 @@ fn invalid_lines_admit_no_user_and_show_as_a_problem() {
     assert_eq!(driver.code_of_hire(ADA), 401);
 }
 
+/// Returns the next line of a streaming response that contains `expected`.
+fn line_with(stream: &TcpStream, expected: &str) -> String {
+    let mut lines = BufReader::with_capacity(1, stream).lines();
+    let found = lines.find(|line| line.as_ref().expect("a line").contains(expected));
+    found.expect("the response goes on").expect("a line")
+}
+
+#[test]
+fn edits_of_the_users_file_apply_to_open_requests_and_the_status_shows_them() {
+    let driver = Driver::with_users(&format!("ada {ADA} 1\nbob {BOB} 1\n"));
+    assert_eq!(driver.machine.run(&["scale", "warm", "a-pool=3"]).0, 0);
+    let _waiting = ["1-1", "1-3", "1-4"].map(|id| {
+        let logs = ["logs", "warm", id];
+        let token = driver.machine.until(&logs, |out| out.ends_with('\n'));
+        let request = format!("POST /v1/executors/{id}/standby");
+        let stream = driver.send(token.trim(), &request, "{}", 0);
+        assert_eq!(code_of(&stream), 200);
+        stream
+    });
+    let wait_for_row = |row: &str| {
+        driver.wait_for_status(|status| {
+            let words = Vec::from_iter(status.split(' ').filter(|word| !word.is_empty()));
+            words.join(" ").contains(&format!("\n{row} "))
+        })
+    };
+    wait_for_row("a-pool 3 0 0 -");
+    let hire = |token| driver.send(token, "POST /v1/hires", r#"{"count": 5}"#, 0);
+    let (_ada, bob) = (hire(ADA), hire(BOB));
+    assert_contains(&wait_for_row("a-pool 1 2 8"), "users are waiting");
+    wait_for_row("ada 1 4");
+    let (_, executors, _) = driver.machine.run(&["status", "warm", "--executors"]);
+    assert_contains(&executors, "hired by bob");
+    let started = Instant::now();
+    loop {
+        let metrics = std::io::read_to_string(driver.send(OWNER, "GET /metrics", "", 0));
+        let metrics = metrics.expect("text");
+        let value = |name: &str| {
+            let line = metrics.lines().find(|line| line.starts_with(name))?;
+            line.rsplit(' ').next()?.parse::<f64>().ok()
+        };
+        let counts = ["waiting", "hired", "queued", "hires_total"];
+        let counts = counts.map(|name| value(&format!("evenkeel_pool_{name}")));
+        let times = ["longest_wait_seconds", "user_executor_seconds_total"];
+        let times = times.map(|name| value(&format!("evenkeel_pool_{name}")) >= Some(1.0));
+        if counts == [1.0, 2.0, 8.0, 2.0].map(Some) && times == [true; 2] {
+            break;
+        }
+        assert!(started.elapsed() < TIMEOUT, "{metrics}");
+        sleep(Duration::from_millis(100));
+    }
+
+    driver.write("users", &format!("ada {ADA} 2\n"));
+    assert_contains(&line_with(&bob, r#""lost""#), "killed");
+    wait_for_row("ada 2 3");
+    wait_for_row("bob 0 0");
+    // A leaked token is replaced: the requests that were made with it must not go on.
+    driver.write("users", &format!("ada {ADA}-new 2\n"));
+    wait_for_row("ada 0 0");
+}
+
 #[test]
 fn token_of_a_pool_executor_allows_no_reports() {
     let driver = Driver::with_users("");

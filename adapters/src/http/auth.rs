@@ -311,8 +311,8 @@ pub(super) async fn guard(
     Ok(next.run(Request::from_parts(head, body)).await)
 }
 
-/// Middleware that checks a user's request again once its body has arrived, because the user may
-/// have been revoked or limited during a slow upload.
+/// Middleware that checks a user's request again once its body has arrived. By then the pool knows
+/// the request, so a concurrent revocation is seen either here or by the pool.
 pub(super) async fn guard_after_upload(
     state: State<(Arc<Auth>, Api)>,
     peer: ConnectInfo<Peer>,

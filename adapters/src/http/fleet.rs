@@ -19,6 +19,7 @@ use serde::Deserialize;
 pub(super) async fn show(State(api): State<Api>) -> Json<FleetStatus> {
     let mut status = api.handle.look().await;
     status.problems.extend(api.problems.list());
+    status.pool = Some(api.pool.stats()).filter(|stats| !stats.groups.is_empty());
     Json(status)
 }
 

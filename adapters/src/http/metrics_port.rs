@@ -7,7 +7,7 @@ use tokio::net::TcpListener;
 
 /// Serves the text that `render` returns at `/metrics` on `listener`, until the future is dropped.
 /// It serves nothing else and requires no token. A fleet's metrics contain only counts and the names
-/// of the fleet and its groups.
+/// of the fleet, its groups and its pool's users.
 ///
 /// # Errors
 /// Fails if the server stops. Errors on single connections do not stop it.

@@ -36,6 +36,7 @@ mod notices;
 mod past;
 mod peer;
 mod pool;
+mod pool_metrics;
 mod problem;
 mod reports;
 mod slots;
@@ -148,6 +149,8 @@ pub struct Server {
     certificate: Option<Arc<Mutex<Certificate>>>,
     /// The task that revokes deleted service accounts, if they are accepted.
     account_checks: JoinSet<()>,
+    /// The task that exports the pool's metrics. Dropping the set stops it.
+    _pool_metrics: JoinSet<()>,
     hires: mpsc::Receiver<String>,
     /// Signals the listener tasks to stop.
     stop: watch::Sender<bool>,
@@ -264,7 +267,10 @@ impl Server {
 
     fn new(handle: Handle, notices: NoticeBuffer, metrics: Option<Metrics>) -> Self {
         let (pool, hires) = pool::PoolService::new(handle.clone());
+        let mut exporter = JoinSet::new();
+        exporter.spawn(pool_metrics::export(handle.fleet().clone(), pool.clone()));
         Self {
+            _pool_metrics: exporter,
             tokens: None,
             certificate: None,
             account_checks: JoinSet::new(),
@@ -331,7 +337,7 @@ impl Server {
     /// a server without a [token](Options::token).
     pub fn set_users(&self, users: Vec<PoolUser>) {
         if let Some(tokens) = &self.tokens {
-            tokens.users.replace(users);
+            tokens.users.replace(users, &self.api.pool);
         }
     }
 

@@ -3,6 +3,7 @@
 
 use super::{
     Api,
+    pool::PoolService,
     problem::Problem,
     token_review::{Claims, Rejection, ReviewCache, TokenReviewer},
 };
@@ -73,6 +74,13 @@ fn account_entry<'a>(users: &'a [PoolUser], account: &str) -> Option<&'a PoolUse
     find(account).or_else(|| find(&format!("{}/*", account.split_once('/')?.0)))
 }
 
+/// Returns the entries that admit the user `name`.
+fn entries_of<'a>(users: &'a [PoolUser], name: &Name) -> Vec<&'a PoolUser> {
+    let with_token = |user: &&PoolUser| !user.is_service_account && user.name == *name;
+    let entries = users.iter().filter(with_token);
+    entries.chain(account_entry(users, name)).collect()
+}
+
 /// The current users.
 #[derive(Default)]
 pub(super) struct Users {
@@ -81,9 +89,29 @@ pub(super) struct Users {
 }
 
 impl Users {
-    /// Replaces the users.
-    pub fn replace(&self, users: Vec<PoolUser>) {
-        *lock(&self.list) = users;
+    /// Replaces the users, and applies the change to their open requests and their executors.
+    pub fn replace(&self, users: Vec<PoolUser>, pool: &Arc<PoolService>) {
+        let previous = std::mem::replace(&mut *lock(&self.list), users.clone());
+        for name in pool.users() {
+            let (before, after) = (entries_of(&previous, &name), entries_of(&users, &name));
+            let Some(limit) = after.first().map(|entry| entry.limit) else {
+                pool.revoke(&name);
+                continue;
+            };
+            let has_one_limit = after.iter().all(|entry| entry.limit == limit);
+            if has_one_limit {
+                pool.set_limit(&name, limit);
+            }
+            // The pool does not know which token a request came with, so the user's clients must
+            // authenticate again if one of the tokens is affected.
+            let is_kept = |old: &&PoolUser| {
+                let mut same_token = after.iter().filter(|new| new.token == old.token);
+                same_token.any(|new| has_one_limit || new.limit == old.limit)
+            };
+            if !before.iter().all(is_kept) {
+                pool.disconnect(&name);
+            }
+        }
     }
 
     /// Starts accepting service account tokens. The returned future revokes deleted accounts, and
@@ -94,14 +122,16 @@ impl Users {
         audience: &str,
         api: Api,
     ) -> impl Future<Output = ()> + use<> {
+        let pool = api.pool.clone();
         let reviews = ReviewCache::new(reviewer, audience, move |name| {
-            tracing::warn!("service account {name} was deleted");
+            tracing::warn!("service account {name} was deleted; revoking the user");
+            pool.revoke(name);
         });
         *lock(&self.reviews) = Some(reviews.clone());
         async move {
             loop {
                 sleep(ACCOUNT_CHECK_INTERVAL).await;
-                let error = reviews.check_accounts(&[]).await;
+                let error = reviews.check_accounts(&api.pool.users()).await;
                 let message = error.map(|error| format!("cannot verify service accounts: {error}"));
                 let remedy = "Check the API server, and that the driver may create tokenreviews \
                               and get the users' serviceaccounts";

@@ -7,12 +7,15 @@ use std::collections::BTreeMap;
 
 /// The state and usage of a fleet's pools. Counters start at 0 with each driver.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default)]
 #[non_exhaustive]
 pub struct PoolStats {
     /// The groups that are pools.
+    #[cfg_attr(feature = "openapi", schema(value_type = BTreeMap<String, PoolGroupStats>))]
     pub groups: BTreeMap<Group, PoolGroupStats>,
     /// The users that have sent a request to this driver.
+    #[cfg_attr(feature = "openapi", schema(value_type = BTreeMap<String, PoolUserStats>))]
     pub users: BTreeMap<Name, PoolUserStats>,
 }
 

@@ -52,6 +52,8 @@ pub struct Executor {
     pub registered: bool,
     /// The rule under which the executor is being removed, if any.
     pub leaves_by: Option<String>,
+    /// The user that has hired the executor from a pool, if any.
+    pub hired_by: Option<String>,
 }
 
 impl Executor {

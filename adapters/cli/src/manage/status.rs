@@ -6,7 +6,7 @@ use crate::{
     exit::{CliError, Exit},
     messages, print,
 };
-use evenkeel::{core::Span, status::FleetStatus};
+use evenkeel::{core::Span, http::PoolStats, status::FleetStatus};
 use serde_json::{Value, json};
 use std::fmt::Write;
 
@@ -57,7 +57,12 @@ fn format_fleet(fleet: &FleetStatus) -> String {
         }
         false => "not at target",
     };
-    let mut text = format!("fleet {}: {state}\n", fleet.fleet);
+    let mut pools = fleet.pool.iter().flat_map(|pool| pool.groups.values());
+    let queue = match pools.any(|group| group.queued > 0) {
+        true => "; users are waiting for executors",
+        false => "",
+    };
+    let mut text = format!("fleet {}: {state}{queue}\n", fleet.fleet);
     let now = Span(fleet.now.0);
     let header = ["GROUP", "DESIRED", "CURRENT", "READY", "WHY"];
     let mut rows = vec![header.map(str::to_owned)];
@@ -73,6 +78,9 @@ fn format_fleet(fleet: &FleetStatus) -> String {
             let _ = writeln!(text, "{name}: {} busy, {} idle.", group.busy, group.idle);
         }
     }
+    if let Some(pool) = &fleet.pool {
+        text += &format_pool(pool);
+    }
     for finding in &fleet.findings {
         let _ = writeln!(text, "Finding: {}.", messages::finding(finding));
     }
@@ -85,12 +93,51 @@ fn format_fleet(fleet: &FleetStatus) -> String {
     text
 }
 
+/// Formats a table of the pool groups and, if there are any, one of the users.
+fn format_pool(pool: &PoolStats) -> String {
+    let wait = |milliseconds: Option<u64>| match milliseconds {
+        None => "-".to_owned(),
+        Some(time @ ..1000) => messages::span(Span(time)),
+        Some(time) => messages::span(Span(time / 1000 * 1000)),
+    };
+    let header = [
+        "POOL",
+        "WAITING",
+        "HIRED",
+        "QUEUED",
+        "LONGEST WAIT",
+        "MEAN WAIT",
+    ];
+    let mut groups = vec![header.map(str::to_owned)];
+    groups.extend(pool.groups.iter().map(|(name, group)| {
+        let numbers = [group.waiting, group.hired, group.queued];
+        let [waiting, hired, queued] = numbers.map(|number| number.to_string());
+        let longest = wait((group.queued > 0).then_some(group.longest_wait_ms));
+        let mean = wait(group.wait_ms.checked_div(group.hires));
+        [name.to_string(), waiting, hired, queued, longest, mean]
+    }));
+    let mut text = format!("\n{}", table(&groups));
+    if !pool.users.is_empty() {
+        let mut users = vec![["USER", "HIRED", "QUEUED", "EXECUTOR-SECONDS"].map(str::to_owned)];
+        users.extend(pool.users.iter().map(|(name, user)| {
+            let numbers = [user.hired, user.queued, user.executor_ms / 1000];
+            let [hired, queued, seconds] = numbers.map(|number| number.to_string());
+            [name.to_string(), hired, queued, seconds]
+        }));
+        let _ = write!(text, "\n{}", table(&users));
+    }
+    text
+}
+
 fn format_executors(executors: &[Executor]) -> String {
     let mut rows = vec![["EXECUTOR", "GROUP", "AGE", "STATE"].map(str::to_owned)];
     rows.extend(executors.iter().map(|executor| {
         let mut state = executor.class.clone();
         if executor.registered {
             state += ", registered";
+        }
+        if let Some(user) = &executor.hired_by {
+            let _ = write!(state, ", hired by {user}");
         }
         if let Some(rule) = &executor.leaves_by {
             let _ = write!(state, ", terminating ({rule})");

@@ -23,13 +23,14 @@ const CSS: &str = "text/css; charset=utf-8";
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 
 /// The dashboard's scripts, in dependency order.
-const SCRIPTS: [&str; 11] = [
+const SCRIPTS: [&str; 12] = [
     include_str!("script/causes.js"),
     include_str!("script/state.js"),
     include_str!("script/charts.js"),
     include_str!("script/status.js"),
     include_str!("script/actions.js"),
     include_str!("script/groups.js"),
+    include_str!("script/pool.js"),
     include_str!("script/grid.js"),
     include_str!("script/log.js"),
     include_str!("script/detail.js"),

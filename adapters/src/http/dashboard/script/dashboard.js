@@ -36,6 +36,7 @@ async function poll() {
     addToLines(fleet);
     showHeader();
     showGroups();
+    showPool();
     drawGroups();
     if (!document.hidden) {
       await pollExecutors();

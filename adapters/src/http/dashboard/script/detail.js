@@ -107,12 +107,14 @@ function renderTermination({ at, cause, failure, evidence }) {
 
 function renderFacts({ id, group, node, registered, waits, class: name }) {
   const removalRule = executorsById.get(id)?.leaves_by ?? null;
+  const user = executorsById.get(id)?.hired_by;
   const state = name === "gone" ? name
     : createElement("span", { class: "state" }, stateSwatch(stateOf({ class: name, registered, leaves_by: removalRule })), name, registered ? ", registered" : "");
   return createElement("dl", {},
     ...pair("state", state),
     ...(removalRule ? pair("removal rule", ruleTag(removalRule), ` ${RULES[removalRule] ?? ""}`) : []),
     ...(group ? pair("group", group) : []),
+    ...(user ? pair("hired by", user) : []),
     ...(node ? pair("node", node) : []),
     ...(waits ? pair("waiting for", waits) : []));
 }

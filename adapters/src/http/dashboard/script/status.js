@@ -59,6 +59,12 @@ function summarizeStatus(fleet, reasons) {
   const showFailures = has("backing_off") || isFailing(fleet);
   const isBlocked = reasons.some(needsAction);
   if (showFailures && !isBlocked) return { status: "differs", sign: "!", headline: "Failing.", text: `${pluralize(sumOf(fleet, "failures"), "recent failure")}; ${count}.`, showFailures };
+  const pools = Object.values(fleet.pool?.groups ?? {}).filter((pool) => pool.queued > 0);
+  if (fleet.at_target && pools.length > 0) {
+    const requested = pluralize(pools.reduce((sum, pool) => sum + pool.queued, 0), "executor");
+    const longest = formatDuration(Math.max(...pools.map((pool) => pool.longest_wait_ms)));
+    return { status: "differs", sign: "…", headline: "Users are waiting.", text: `The fleet is at target; users have waited up to ${longest} for ${requested}.` };
+  }
   if (fleet.at_target) return { status: "well", sign: "✓", headline: "At target.", text: target === 0 ? "No executors are desired." : `${pluralize(counting, "executor")} in ${pluralize(groups.length, "group")}.` };
   if (isBlocked) return { status: "broken", sign: "✕", headline: `Not at target${since}.`, text: `${count}.`, showReasons: true, showFailures };
   const queued = groups.reduce((sum, group) => sum + (group.queued ?? 0), 0);
