@@ -49,7 +49,12 @@ restart, dask_close = False, Worker.close
 async def close(self, *args, **options):
     global restart
     restart = restart or options.get("reason") == {RESTART_REASON!r}
-    return await dask_close(self, *args, **{{**options, "executor_wait": False}})
+    is_first = self.status.name != "closing"
+    try:
+        return await dask_close(self, *args, **{{**options, "executor_wait": False}})
+    finally:
+        if is_first:  # if a signal has cancelled this call, later calls would wait for it forever
+            self._event_finished.set()
 Worker.close = close
 status = 1
 try:
