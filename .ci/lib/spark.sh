@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Builds the plugin's jar, and downloads Spark and its test suites.
 spark_assets() {
-  install_packages mvn=maven javac=default-jdk-headless python3
+  install_packages mvn=maven javac=default-jdk-headless openssl python3
   python3 -m pip --version || install_packages none=python3-pip
   mvn -q -B -f adapters/spark package
   adapters/spark/tests/home.sh 4.0.2 "$PWD/target/spark-4.0.2"

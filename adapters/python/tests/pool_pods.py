@@ -118,7 +118,9 @@ def status() -> dict[str, Any]:
 
 def hired_by(user: str) -> list[str]:
     """Returns the names of the pods that the user holds."""
-    return [f"warm-exec-{executor['id']}" for executor in status()["executors"] if executor.get("hired_by") == f"notebooks/{user}"]
+    return [
+        f"warm-exec-{executor['id']}" for executor in status()["executors"] if executor.get("hired_by") == f"notebooks/{user}"
+    ]
 
 
 def pod_ip(namespace: str, pod: str) -> str:
@@ -225,7 +227,10 @@ def test_pyspark_job_runs_and_serves_no_other_user() -> None:
     options = [f"--conf=spark.{key}={value}" for key, value in settings.items()]
     submit = ["/opt/spark/bin/spark-submit", f"--master=spark+evenkeel://pool/{URL}", "--jars=/opt/spark/evenkeel-spark.jar"]
     with session(in_pod("eve", *submit, *options, "job.py")) as eve:
-        assert eve("sc.parallelize(range(1000), 4).map(lambda n: (n % 2, n)).reduceByKey(max).sortByKey().collect()") == [[0, 998], [1, 999]]
+        assert eve("sc.parallelize(range(1000), 4).map(lambda n: (n % 2, n)).reduceByKey(max).sortByKey().collect()") == [
+            [0, 998],
+            [1, 999],
+        ]
         (executor,) = hired_by("eve")
         ports = {
             pod_ip("notebooks", "eve"): eve("open_ports()"),
@@ -266,7 +271,9 @@ def test_only_listed_accounts_with_the_audience_are_users() -> None:
 def test_deleted_account_loses_its_executors() -> None:
     create_notebook("dan")
     command = hire("dan", "import time; print('running', flush=True); time.sleep(3600)")
-    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as program:
+    with subprocess.Popen(
+        command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
+    ) as program:
         try:
             assert program.stdout and program.stdout.readline() == "running\n"
             run("kubectl", "delete", "serviceaccount", "-n", "notebooks", "dan")

@@ -14,6 +14,7 @@ from typing import IO
 import pytest
 
 from conftest import TIMEOUT, until
+from dask_evenkeel import standby
 from pool_driver import PoolDriver
 
 MakePool = Callable[..., PoolDriver]
@@ -102,3 +103,15 @@ def test_frozen_executor_is_skipped_and_never_runs_the_job(make_pool: MakePool, 
         os.kill(frozen, signal.SIGCONT)
     assert finish(job)[0] == 0
     assert (tmp_path / "runs").read_text() == "1-2"
+
+
+def test_executor_logs_why_it_cannot_reach_its_pool(
+    make_pool: MakePool, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    pool = make_pool(0)
+    pool.crash()
+    monkeypatch.setattr(standby, "WARNING_DELAY", 0)
+    monkeypatch.setattr(standby, "RECONNECT_TIMEOUT", 0.9)
+    with pytest.raises(SystemExit, match="cannot join the pool"):
+        standby.wait_until_hired(pool.url, "1-1", None)
+    assert "retrying: [Errno 111] Connection refused" in capsys.readouterr().err

@@ -16,6 +16,8 @@ import time
 import uuid
 from pathlib import Path
 
+from api_server import certificate
+
 EXECUTORS = 4
 
 
@@ -51,15 +53,17 @@ def pool(command, jar, size, *options):
 
 
 @contextlib.contextmanager
-def shared_pool(command, jar, size):
-    """Runs a pool that listens on loopback. Yields its master URL and the Spark settings to hire from it."""
+def https_endpoint():
+    """Yields the options with which a pool serves HTTPS on loopback, and the Spark settings to hire from it."""
     with socket.create_server(("127.0.0.1", 0)) as free:
         address = f"127.0.0.1:{free.getsockname()[1]}"
     with tempfile.TemporaryDirectory() as directory:
         token = Path(directory, "token")
         token.write_text(uuid.uuid4().hex)
-        with pool(command, jar, size, "--listen", address, "--token-file", token):
-            yield f"spark+evenkeel://pool/http://{address}", {"evenkeel.pool.token.file": token}
+        ca, cert, key = certificate(Path(directory))
+        options = ["--listen", address, "--token-file", token, "--tls-ca-file", ca, "--tls-cert-file", cert, "--tls-key-file", key]
+        master = f"spark+evenkeel://pool/https://{address}"
+        yield options, {"master": master, "evenkeel.pool.token.file": token, "evenkeel.pool.ca.file": ca}
 
 
 def measure(master):

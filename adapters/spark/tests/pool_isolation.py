@@ -1,11 +1,12 @@
 """Checks that, with default settings on a shared pool, a client without the secret gets nothing from the driver or an executor."""
 
+import json
 import os
 import socket
 import struct
 import urllib.parse
 
-from helpers import executors, start_context
+from helpers import get, start_context
 
 RPC_REQUEST, STREAM_REQUEST = 3, 6
 
@@ -38,8 +39,8 @@ offset = sc.broadcast(1)
 print(sc.parallelize(range(100), 2).map(lambda number: (number % 2, number + offset.value)).reduceByKey(int.__add__).collectAsMap()[1])
 conf = sc.getConf()
 driver = f"{conf.get('spark.driver.host')}:{conf.get('spark.driver.port')}"
-block_manager = sc._jsc.sc().env().blockManager().blockManagerId().hostPort()
-print([requires_authentication(address) for address in (driver, block_manager, executors(sc)["1"]["hostPort"])])
+rows = json.loads(get(f"{sc.uiWebUrl}/api/v1/applications/{sc.applicationId}/executors"))
+print([requires_authentication(address) for address in (driver, *(row["hostPort"] for row in rows))])
 path = b"/files/private.txt"
 print(b"canary" in send(driver, STREAM_REQUEST, struct.pack(">i", len(path)) + path))
 print(conf.get("spark.network.crypto.enabled"), conf.get("spark.authenticate.secret"))

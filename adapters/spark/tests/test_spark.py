@@ -17,7 +17,7 @@ import uuid
 from pathlib import Path
 
 import skips
-from pool import pool, shared_pool
+from pool import https_endpoint, pool
 
 HERE = Path(__file__).parent
 HOME = Path(os.environ["SPARK_HOME"])
@@ -160,16 +160,9 @@ class Short(Base):
         self.assertEqual(out.splitlines(), ["[('a $(b)', 'spark', True)]", "yes", "2500"])
 
     def test_other_users_of_a_shared_pool_cannot_reach_a_program(self):
-        with shared_pool(os.environ["EVENKEEL_BIN"], JAR, 1) as (master, settings):
-            out, _ = self.assert_succeeds(Run(HERE / "pool_isolation.py", master=master, **settings))
+        with https_endpoint() as (options, settings), pool(os.environ["EVENKEEL_BIN"], JAR, 1, *options):
+            out, _ = self.assert_succeeds(Run(HERE / "pool_isolation.py", **settings))
         self.assertEqual(out.splitlines(), ["2550", "[True, True, True]", "False", "true None", "Connection refused"])
-
-    def test_a_wait_for_a_pool_is_explained_and_times_out(self):
-        with shared_pool(os.environ["EVENKEEL_BIN"], JAR, 0) as (master, settings):
-            status, out, log = Run(HERE / "wordcount.py", master=master, **settings, **{"evenkeel.pool.timeout": "2s"}).finish()
-        self.assertNotEqual(status, 0)
-        self.assertIn("Executors are waiting for the pool: ", log)
-        self.assertIn("The pool provided no executor within 2 s: ", out + log)
 
     def test_requests_survive_an_evenkeel_restart(self):
         out, _ = self.assert_succeeds(Run(HERE / "restarts.py"))
@@ -242,6 +235,23 @@ class Short(Base):
 
 
 class Long(Base):
+    def test_a_wait_for_a_pool_survives_its_restart(self):
+        with https_endpoint() as (options, settings):
+            with pool(os.environ["EVENKEEL_BIN"], JAR, 0, *options):
+                run = Run(HERE / "pool_client.py", **settings)
+                run.wait_for(lambda: "(place 1 in the queue)" in run.log())
+            run.wait_for(lambda: "cannot reach the pool" in run.log().rpartition("in the queue")[2])
+            with pool(os.environ["EVENKEEL_BIN"], JAR, 1, *options):
+                out, _ = self.assert_succeeds(run)
+        self.assertEqual(out.splitlines(), ["[('a $(b)', 'spark', True)]", "yes", "2500"])
+
+    def test_a_wait_for_a_pool_is_explained_and_times_out(self):
+        with https_endpoint() as (options, settings), pool(os.environ["EVENKEEL_BIN"], JAR, 0, *options):
+            status, out, log = Run(HERE / "wordcount.py", **settings, **{"evenkeel.pool.timeout": "2s"}).finish()
+        self.assertNotEqual(status, 0)
+        self.assertIn("Executors are waiting for the pool: ", log)
+        self.assertIn("The pool provided no executor within 2 s: ", out + log)
+
     def test_spark_examples_print_the_same_output_as_in_local_mode(self):
         out = self.assert_succeeds(Run(HERE / "examples.py"), 1500)[0]
         self.assertGreater(len(out.splitlines()), 4000)

@@ -34,6 +34,8 @@ STARTUP_ENV = {
 READ_TIMEOUT = 45.0
 #: The executor exits after this many seconds without contact with its pool.
 RECONNECT_TIMEOUT = 600.0
+#: Seconds without contact after which the error is logged. A client sees that log, so short outages stay out of it.
+WARNING_DELAY = 30.0
 #: HTTP status codes that a retry cannot fix.
 FATAL_STATUSES = (400, 401, 403, 409)
 #: The variable in which `evenkeel hire` sends the payload for `job.prepare`, and the version of its format.
@@ -44,7 +46,7 @@ def wait_until_hired(url: str, executor: str, token: str | None) -> dict[str, An
     """Blocks until a client hires this executor, and returns the client's arguments and environment variables."""
     transport, path = Transport(url, token, READ_TIMEOUT), f"/v1/executors/{executor}"
     body = json.dumps({"versions": {**versions(), "payload": PAYLOAD_VERSION}, "confirms": True}).encode()
-    last_contact, last_error = time.monotonic(), ""
+    last_contact, last_error, has_warned = time.monotonic(), "", False
     while time.monotonic() - last_contact < RECONNECT_TIMEOUT:
         try:
             with transport.request("POST", f"{path}/standby", body) as response:
@@ -60,6 +62,9 @@ def wait_until_hired(url: str, executor: str, token: str | None) -> dict[str, An
             last_error = str(error)
             if isinstance(error, ssl.SSLCertVerificationError) or getattr(error, "status", None) in FATAL_STATUSES:
                 break
+        if not has_warned and time.monotonic() - last_contact > WARNING_DELAY:
+            has_warned = True
+            print(f"cannot reach the pool at {url}, retrying: {last_error}", file=sys.stderr, flush=True)
         time.sleep(1)
     raise SystemExit(f"cannot join the pool at {url}: {last_error}")
 

@@ -1,10 +1,16 @@
 package org.apache.spark.scheduler.cluster.evenkeel;
 
+import java.io.IOException;
 import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
 import java.net.InetAddress;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import org.apache.spark.SecurityManager;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
@@ -18,7 +24,6 @@ import org.apache.spark.network.util.ConfigProvider;
 import org.apache.spark.network.util.MapConfigProvider;
 import org.apache.spark.network.util.TransportConf;
 import org.apache.spark.ui.SparkUI;
-import org.apache.spark.util.Utils;
 
 /**
  * Keeps the other users of a shared pool away from an application: turns on Spark's authentication and encryption with
@@ -33,6 +38,7 @@ final class DriverIsolation {
   /** Version 2 of the key exchange derives its key with HKDF. The SASL fallback would not encrypt. */
   private static final Map<String, String> ENCRYPTION = Map.of("spark.network.crypto.enabled", "true",
       "spark.network.crypto.authEngineVersion", "2", "spark.network.crypto.saslFallback", "false");
+  private static final Duration REBIND_TIMEOUT = Duration.ofSeconds(30);
 
   private DriverIsolation() {}
 
@@ -49,14 +55,14 @@ final class DriverIsolation {
       if (sc.ui().isDefined() && conf.get("spark.ui.filters", "").isEmpty()) {
         moveToLoopback(sc.ui().get());
       }
-    } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
+    } catch (Exception | LinkageError e) {
       throw new SparkException("Cannot protect this application from the pool's other users on Spark " + sc.version()
           + ". Set spark.authenticate, spark.authenticate.secret, spark.network.crypto.enabled and spark.ui.enabled=false"
           + " yourself, or set spark.authenticate=false to run unprotected", e);
     }
   }
 
-  private static void authenticate(SparkContext sc) throws ReflectiveOperationException {
+  private static void authenticate(SparkContext sc) throws Exception {
     SparkConf conf = sc.conf();
     conf.set(AUTHENTICATE, "true");
     SecurityManager security = sc.env().securityManager();
@@ -64,8 +70,10 @@ final class DriverIsolation {
     if (!security.getRpcSSLOptions().enabled()) {
       ENCRYPTION.forEach(conf::setIfMissing);
     }
+    byte[] secret = new byte[32];
+    new SecureRandom().nextBytes(secret);
     // The secret stays out of the SparkConf, which executors, the UI and the event log receive.
-    set(security, "secretKey", Utils.createSecret(conf));
+    set(security, "secretKey", Base64.getEncoder().encodeToString(secret));
     set(security, "authOn", true);
     // The block manager opens its port later, with the settings from above.
     set(sc.env().blockManager().blockTransferService(), "authEnabled", true);
@@ -73,7 +81,7 @@ final class DriverIsolation {
   }
 
   @SuppressWarnings("unchecked")
-  private static void reopenRpc(Object rpcEnv, SparkConf conf, SecurityManager security) throws ReflectiveOperationException {
+  private static void reopenRpc(Object rpcEnv, SparkConf conf, SecurityManager security) throws Exception {
     TransportConf transport = (TransportConf) get(rpcEnv, "transportConf");
     // The transport has its own copy of the settings.
     if (!security.getRpcSSLOptions().enabled()) {
@@ -88,12 +96,13 @@ final class DriverIsolation {
     int port = server.getPort();
     server.close();
     String host = conf.get("spark.driver.bindAddress", conf.get("spark.driver.host"));
-    set(rpcEnv, "server", ((TransportContext) get(rpcEnv, "transportContext"))
-        .createServer(host, port, List.of(AuthenticatedFiles.around(new AuthServerBootstrap(transport, security)))));
+    TransportContext context = (TransportContext) get(rpcEnv, "transportContext");
+    var bootstraps = List.of(AuthenticatedFiles.around(new AuthServerBootstrap(transport, security)));
+    set(rpcEnv, "server", rebind(() -> context.createServer(host, port, bootstraps)));
   }
 
   /** Jetty's package name differs between Spark's builds, so its methods are called by name. */
-  private static void moveToLoopback(SparkUI ui) throws ReflectiveOperationException {
+  private static void moveToLoopback(SparkUI ui) throws Exception {
     String loopback = InetAddress.getLoopbackAddress().getHostAddress();
     Object server = call(((scala.Option<?>) get(ui, "serverInfo")).get(), "server");
     for (Object connector : (Object[]) call(server, "getConnectors")) {
@@ -101,9 +110,25 @@ final class DriverIsolation {
       call(connector, "stop");
       connector.getClass().getMethod("setHost", String.class).invoke(connector, loopback);
       connector.getClass().getMethod("setPort", int.class).invoke(connector, port);
+      rebind(() -> call(connector, "open"));
       call(connector, "start");
     }
     set(ui, "publicHostName", loopback.contains(":") ? "[" + loopback + "]" : loopback);
+  }
+
+  /** Binds a port that was just closed. The JVM frees it only once the thread that accepts connections has woken up. */
+  private static Object rebind(Callable<Object> bind) throws Exception {
+    long start = System.nanoTime();
+    while (true) {
+      try {
+        return bind.call();
+      } catch (IOException | InvocationTargetException e) {
+        if (System.nanoTime() - start > REBIND_TIMEOUT.toNanos()) {
+          throw e;
+        }
+        Thread.sleep(50);
+      }
+    }
   }
 
   private static Object call(Object target, String method) throws ReflectiveOperationException {

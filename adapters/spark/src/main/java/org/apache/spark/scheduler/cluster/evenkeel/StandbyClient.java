@@ -32,6 +32,8 @@ final class StandbyClient {
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(45);
   /** The executor exits after this long without contact with its pool. */
   private static final Duration MAX_DISCONNECTED = Duration.ofMinutes(10);
+  /** The executor logs its error after this long without contact. Its client sees that log, so short outages stay out of it. */
+  private static final Duration WARNING_DELAY = Duration.ofSeconds(30);
   /** HTTP status codes for which retrying does not help. */
   private static final Set<Integer> PERMANENT_ERRORS = Set.of(400, 401, 403, 409);
 
@@ -79,6 +81,7 @@ final class StandbyClient {
     json.readTree("{\"args\": [\"warm up the parser\"]}");
     long lastContact = System.nanoTime();
     String lastError = "";
+    boolean hasWarned = false;
     while (System.nanoTime() - lastContact < MAX_DISCONNECTED.toNanos()) {
       HttpURLConnection connection = prepare("standby");
       try {
@@ -109,6 +112,10 @@ final class StandbyClient {
         }
       } finally {
         connection.disconnect();
+      }
+      if (!hasWarned && System.nanoTime() - lastContact > WARNING_DELAY.toNanos()) {
+        hasWarned = true;
+        System.err.println("Cannot reach the pool at " + executorUrl + ", retrying: " + lastError);
       }
       Thread.sleep(1000);
     }
