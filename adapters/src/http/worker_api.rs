@@ -13,7 +13,7 @@ use axum::{
 };
 use evenkeel_core::ExecutorId;
 use std::{
-    collections::{BTreeSet, HashMap},
+    collections::{BTreeMap, BTreeSet, HashMap},
     io,
     sync::{
         Arc, Mutex, Weak,
@@ -21,20 +21,30 @@ use std::{
     },
     time::Duration,
 };
-use tokio::{net::TcpListener, sync::Semaphore, time::timeout};
+use tokio::{
+    net::TcpListener,
+    sync::Semaphore,
+    time::{Instant, sleep, sleep_until, timeout},
+};
 
 /// Maximum number of reports of one fleet that are processed at a time. It keeps a flood from one
 /// fleet's workers from taking the connection slots and the CPU time of all others.
 const MAX_REPORTS_PER_FLEET: usize = 8;
 /// How long a report waits for its turn before it is refused.
 const MAX_QUEUE_TIME: Duration = Duration::from_secs(2);
+/// The average interval below which one worker's reports are delayed. Refusing them instead would
+/// only make a looping worker send more.
+const MIN_REPORT_INTERVAL: Duration = Duration::from_millis(20);
+/// How much unused time a worker may save up for a burst of reports.
+const BURST: Duration = Duration::from_secs(1);
 
 /// The receiver of one fleet's reports.
 pub(crate) struct Endpoint {
     handle: Handle,
     tokens: ExecutorTokens,
     reports: Semaphore,
-    reporters: Mutex<BTreeSet<ExecutorId>>,
+    /// The executors that have reported, each with the time from which its next report is served.
+    reporters: Mutex<BTreeMap<ExecutorId, Instant>>,
 }
 
 impl Endpoint {
@@ -51,8 +61,27 @@ impl Endpoint {
     /// Returns the executors that have reported, and forgets those for which `exists` is false.
     pub fn reporters(&self, exists: impl Fn(&ExecutorId) -> bool) -> BTreeSet<ExecutorId> {
         let mut reporters = lock(&self.reporters);
-        reporters.retain(exists);
-        reporters.clone()
+        reporters.retain(|id, _| exists(id));
+        reporters.keys().copied().collect()
+    }
+
+    /// Records that `executor` has reported, and waits until its rate limit allows the report.
+    /// Returns `false` if that would take too long.
+    async fn admit(&self, executor: ExecutorId) -> bool {
+        let now = Instant::now();
+        let turn = {
+            let mut reporters = lock(&self.reporters);
+            let earliest = now.checked_sub(BURST).unwrap_or(now);
+            let next = reporters.entry(executor).or_insert(earliest);
+            let turn = Some(earliest.max(*next)).filter(|turn| *turn <= now + MAX_QUEUE_TIME);
+            turn.inspect(|turn| *next = *turn + MIN_REPORT_INTERVAL)
+        };
+        match turn {
+            Some(turn) if turn <= now => {}
+            Some(turn) => sleep_until(turn).await,
+            None => sleep(MAX_QUEUE_TIME).await,
+        }
+        turn.is_some()
     }
 
     fn authenticate(&self, headers: &HeaderMap) -> Option<ExecutorId> {
@@ -136,10 +165,37 @@ async fn report(
         return Err(Problem::new(StatusCode::FORBIDDEN, reason));
     }
     let overloaded = || unavailable("too many reports are in progress; try again later");
+    if !endpoint.admit(executor).await {
+        return Err(overloaded());
+    }
     let permit = timeout(MAX_QUEUE_TIME, endpoint.reports.acquire()).await;
     let _permit = permit.map_err(|_| overloaded())?;
     let active = peer.slot.begin_request(Client::Executor(executor));
     let _active = active.ok_or_else(overloaded)?;
-    lock(&endpoint.reporters).insert(executor);
     Ok(work::respond(&endpoint.handle, executor, uri.query()).await)
+}
+
+#[cfg(all(test, feature = "fake"))]
+mod tests {
+    use super::*;
+    use crate::{
+        Fleet,
+        fake::{FakeCluster, World, WorldConfig},
+    };
+    use futures::future::join_all;
+
+    #[tokio::test(start_paused = true)]
+    async fn flood_delays_only_its_own_worker() {
+        let cluster = FakeCluster::new(World::new(WorldConfig::default()), "f");
+        let fleet = Fleet::builder("f").start(Arc::new(cluster));
+        let endpoint = Endpoint::new(fleet.expect("fleet starts").handle.clone(), "key");
+        let [flooder, other] = ["1-1", "1-2"].map(|id| id.parse::<ExecutorId>().expect("an id"));
+        let began = Instant::now();
+        let admit = async |id| endpoint.admit(id).await.then(|| began.elapsed());
+        let mut delays = join_all([flooder; 200].into_iter().chain([other]).map(admit)).await;
+        assert_eq!(delays.pop(), Some(Some(Duration::ZERO)));
+        assert_eq!(delays[50], Some(Duration::ZERO));
+        assert_eq!(delays[100], Some(Duration::from_secs(1)));
+        assert_eq!(delays[151], None);
+    }
 }
