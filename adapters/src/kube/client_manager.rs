@@ -155,6 +155,16 @@ impl ClientManager {
         Ok(Self::new(state))
     }
 
+    /// Builds another client from the same config. A client that the caller supplied is shared.
+    #[cfg(feature = "operator")]
+    pub(super) async fn duplicate(&self) -> Result<Self, ConnectError> {
+        let current = lock(&self.current).clone();
+        match current.config {
+            Some(config) => Self::from_config(config.reload(true, false).await?).await,
+            None => Ok(Self::from_client(current.client)),
+        }
+    }
+
     fn new(state: ClientState) -> Self {
         Self {
             current: Mutex::new(state),

@@ -189,6 +189,13 @@ impl KubeCluster {
         Self::new(self.transport.shared(), server, &self.namespace, fleet)
     }
 
+    /// Returns a client with its own connections, whose tasks run on the current runtime.
+    #[cfg(feature = "operator")]
+    pub(crate) async fn reconnect(&self) -> Result<Self, ConnectError> {
+        let (transport, server) = (self.transport.reconnect().await?, self.server.clone());
+        Ok(Self::new(transport, server, &self.namespace, &self.fleet))
+    }
+
     fn new(transport: Transport, server: String, namespace: &str, fleet: &str) -> Self {
         Self {
             fleet: fleet.into(),

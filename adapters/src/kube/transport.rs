@@ -232,6 +232,12 @@ impl Transport {
         Self::new(Arc::clone(&self.clients))
     }
 
+    /// Returns a transport for the same server that shares no connection with this one.
+    #[cfg(feature = "operator")]
+    pub(super) async fn reconnect(&self) -> Result<Self, super::ConnectError> {
+        Ok(Self::new(Arc::new(self.clients.duplicate().await?)))
+    }
+
     /// Returns the message of the most recent transport error. It never contains secrets.
     pub(super) fn last_error(&self) -> String {
         lock(&self.last_error).clone()

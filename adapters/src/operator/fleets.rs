@@ -45,8 +45,8 @@ pub(super) async fn check_access(objects: &Objects, namespace: Option<&str>) -> 
 }
 
 /// Runs the Fleets in `namespace`, or in all namespaces. Never returns.
-pub(super) async fn run(context: Arc<Context>, namespace: Option<&str>) {
-    let client = context.connection.objects().read_only_client();
+pub(super) async fn run(context: Arc<Context>, objects: &Objects, namespace: Option<&str>) {
+    let client = objects.read_only_client();
     let api = match namespace {
         Some(namespace) => Api::namespaced(client, namespace),
         None => Api::all(client),
@@ -130,7 +130,10 @@ impl Fleets {
             runner::run(context, receiver).await;
         };
         let span = tracing::info_span!("operator", namespace = %key.0, name = %key.1);
-        let (updates, task) = (Some(updates), tokio::spawn(run.instrument(span)));
+        let (updates, task) = (
+            Some(updates),
+            self.context.runtime.spawn(run.instrument(span)),
+        );
         self.runners.insert(key, Runner { updates, task });
     }
 

@@ -7,6 +7,7 @@
 
 mod client;
 mod crd;
+mod fleet_thread;
 mod fleets;
 mod leader;
 mod probe;
@@ -22,16 +23,16 @@ pub use client::{FleetClient, FleetClientError};
 pub use crd::definition;
 pub use settings::{GROUP, spec_from_file};
 
-use self::leader::Leader;
+use self::{fleet_thread::FleetThread, leader::Leader};
 use crate::{
     http::worker_api::{self, Registry},
     kube::{
         KubeCluster,
-        shared::{SharedConnection, Term},
+        shared::{SharedConnection, Term, objects::Objects},
     },
 };
 use std::{pin::pin, sync::Arc, time::Duration};
-use tokio::{net::TcpListener, sync::Semaphore, time::timeout};
+use tokio::{net::TcpListener, runtime::Handle, sync::Semaphore, time::timeout};
 
 /// Maximum number of fleets that acquire their Leases and list their pods at the same time.
 const MAX_STARTING: usize = 8;
@@ -66,6 +67,8 @@ pub enum OperatorError {
 /// The state that the runners of all Fleets share.
 struct Context {
     connection: Arc<SharedConnection>,
+    /// The runtime of the [`FleetThread`].
+    runtime: Handle,
     options: Options,
     /// The namespace of the leader Lease and of the token key.
     namespace: String,
@@ -88,19 +91,30 @@ pub async fn run(
 ) -> Result<(), OperatorError> {
     let mut leader = Leader::new(&cluster);
     let namespace = cluster.namespace().to_owned();
-    let connection = SharedConnection::new(Arc::new(cluster), options.all_namespaces);
+    let cluster = Arc::new(cluster);
     let scope = (!options.all_namespaces).then(|| namespace.clone());
-    let (objects, mut stop) = (connection.objects(), pin!(stop));
+    let (objects, mut stop) = (Objects::new(cluster.clone()), pin!(stop));
+    let thread = FleetThread::start();
+    let thread =
+        thread.map_err(|error| OperatorError::Setup(format!("cannot start a thread: {error}")))?;
     let setup = async {
-        fleets::check_access(objects, scope.as_deref()).await?;
-        token_key::load(objects, &namespace).await
+        fleets::check_access(&objects, scope.as_deref()).await?;
+        let token_key = token_key::load(&objects, &namespace).await?;
+        let cluster = cluster.clone();
+        let requests = thread
+            .runtime
+            .spawn(async move { cluster.reconnect().await });
+        let requests = requests.await.map_err(|error| error.to_string())?;
+        Ok::<_, String>((token_key, requests.map_err(|error| error.to_string())?))
     };
-    let token_key = tokio::select! {
-        key = setup => key.map_err(OperatorError::Setup)?,
+    let (token_key, requests) = tokio::select! {
+        result = setup => result.map_err(OperatorError::Setup)?,
         () = &mut stop => return Ok(()),
     };
+    let connection = SharedConnection::split(&cluster, Arc::new(requests), options.all_namespaces);
     let context = Arc::new(Context {
         connection: connection.clone(),
+        runtime: thread.runtime.clone(),
         options,
         namespace,
         token_key,
@@ -109,13 +123,13 @@ pub async fn run(
         starting: Arc::new(Semaphore::new(MAX_STARTING)),
     });
     let server = listener.map(|listener| worker_api::serve(listener, context.registry.clone()));
-    let server = server.map(tokio::spawn);
+    let server = server.map(|server| thread.runtime.spawn(server));
     let lead = async {
         leader.acquire().await;
         context.registry.set_leading();
         tokio::select! {
             () = leader.hold() => {}
-            () = fleets::run(context.clone(), scope.as_deref()) => {}
+            () = fleets::run(context.clone(), &objects, scope.as_deref()) => {}
         }
     };
     // Holding the future keeps the fleets alive until the term has ended. They then can't release

@@ -173,6 +173,9 @@ impl Runner {
                     // This also refreshes the parts of the status that change without notification:
                     // the number of busy workers, and the cluster's explanations.
                     let probe = controller.spec.probe.as_ref();
+                    if probe.is_none() && controller.workers.is_quiet() && status.borrow().at_target {
+                        continue;
+                    }
                     controller.workers.poll(template, probe).await;
                 }
                 () = sleep_until(next_write), if is_stale => {

@@ -112,6 +112,8 @@ impl Spec {
             "config": {
                 "on_max_failures": "back_off",
                 "drain_timeout": "never",
+                // The leader's term guards each write, so a fleet's own Lease can outlast a backlog.
+                "lease_duration": "60s",
                 "max_concurrent_creates": MAX_CONCURRENT_CREATES,
                 "relist_every": format!("{}s", 300 + spread),
             },

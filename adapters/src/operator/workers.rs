@@ -20,8 +20,9 @@ use tokio::{task::JoinSet, time::Instant};
 
 /// The interval between probes.
 pub(super) const INTERVAL: Duration = Duration::from_secs(5);
-/// The minimum interval between reports that a silent worker is idle. A report expires after 30 s.
-const IDLE_INTERVAL: Duration = Duration::from_secs(10);
+/// The minimum interval between reports that silent workers are idle, which is every fourth poll. A
+/// report expires after 30 s.
+const IDLE_INTERVAL: Duration = Duration::from_secs(17);
 /// How long a new worker must be silent before it counts as idle.
 const NEW_WORKER_DELAY: Duration = Duration::from_secs(10);
 /// The same for an adopted worker, which first has to find the new operator.
@@ -31,8 +32,8 @@ const MAX_PROBES: usize = 256;
 
 struct Worker {
     ip: Option<IpAddr>,
-    /// When to report next that the worker is idle, if its template has never reported.
-    report_idle_at: Instant,
+    /// When the worker begins to count as idle, if its template has never reported. `None` after that.
+    idle_from: Option<Instant>,
     /// When its latest probe began.
     probed_at: Option<Instant>,
 }
@@ -42,6 +43,8 @@ pub(super) struct Workers {
     endpoint: Arc<Endpoint>,
     running: BTreeMap<ExecutorId, Worker>,
     pub sources: Sources,
+    /// When the reports on behalf of silent workers must be repeated.
+    repeat_at: Instant,
     /// Whether the workers that are about to be adopted were all ready under the last controller.
     adopts_ready_workers: bool,
     /// The probes in flight, each with the hash of its worker's template.
@@ -55,6 +58,7 @@ impl Workers {
             endpoint,
             running: BTreeMap::new(),
             sources: stored.sources(),
+            repeat_at: Instant::now(),
             adopts_ready_workers: stored.are_all_workers_ready(),
             probes: JoinSet::new(),
         }
@@ -74,7 +78,7 @@ impl Workers {
             };
             let worker = Worker {
                 ip: ip.as_ref().and_then(|ip| ip.parse().ok()),
-                report_idle_at: Instant::now() + delay,
+                idle_from: Some(Instant::now() + delay),
                 probed_at: None,
             };
             self.running.insert(*executor, worker);
@@ -108,9 +112,23 @@ impl Workers {
         templates
     }
 
+    /// Returns whether no worker reports or is probed, and no report on their behalf is due.
+    pub fn is_quiet(&self) -> bool {
+        let now = Instant::now();
+        let is_due = |worker: &Worker| worker.idle_from.is_some_and(|from| from <= now);
+        self.sources == Sources::default()
+            && self.endpoint.reporters(|_| true).is_empty()
+            && now < self.repeat_at
+            && !self.running.values().any(is_due)
+    }
+
     /// Probes or reports on each running worker that has not reported itself.
     pub async fn poll(&mut self, template: u64, probe: Option<&Probe>) {
         let (silent, now) = (self.refresh(template).await, Instant::now());
+        let must_repeat = self.repeat_at <= now;
+        if must_repeat {
+            self.repeat_at = now + IDLE_INTERVAL;
+        }
         if probe.is_none() {
             self.sources.probed.remove(&template);
         }
@@ -123,8 +141,9 @@ impl Workers {
         for (id, hash, worker) in silent {
             // Pods from before the probe was added may not serve it.
             let must_respond = probe.is_some() && hash == template;
-            if !must_respond && !self.sources.covers(hash) && worker.report_idle_at <= now {
-                worker.report_idle_at = now + IDLE_INTERVAL;
+            let is_due = worker.idle_from.map_or(must_repeat, |from| from <= now);
+            if !must_respond && !self.sources.covers(hash) && is_due {
+                worker.idle_from = None;
                 let _ = self.handle.idle(id, 0);
             }
             // An outdated pod serves the probe that it has responded to, which may not be the latest.

@@ -146,10 +146,12 @@ impl Cluster for SharedCluster {
     }
 
     async fn told_of(&self, pod: &str) -> Result<Option<Waits>, Failure> {
+        let _permit = self.shared.event_reads.acquire().await;
         self.direct.told_of(pod).await
     }
 
     async fn reason_from_events(&self, pod: &str, uid: &Uid) -> Result<Option<Waits>, Failure> {
+        let _permit = self.shared.event_reads.acquire().await;
         self.direct.reason_from_events(pod, uid).await
     }
 

@@ -23,6 +23,8 @@ use tokio::sync::Semaphore;
 const MAX_WRITES: u32 = 64;
 /// Maximum number of concurrent lists. All fleets relist when the shared watch expires.
 const MAX_LISTS: usize = 16;
+/// Maximum number of concurrent reads of Events. They are expensive, and only explain stuck pods.
+const MAX_EVENT_READS: usize = 2;
 /// Maximum number of concurrent requests for the fleets' Leases. All fleets read theirs after an outage.
 const MAX_LEASE_REQUESTS: usize = 32;
 
@@ -33,23 +35,36 @@ pub struct SharedConnection {
     pods: Arc<PodWatch>,
     writes: Semaphore,
     lists: Semaphore,
+    event_reads: Semaphore,
     lease_requests: Semaphore,
 }
 
 impl SharedConnection {
     /// Shares the connection of `base` among the fleets in its namespace, or in all namespaces.
+    /// Must be called within a tokio runtime.
     #[must_use]
     pub fn new(base: Arc<KubeCluster>, all_namespaces: bool) -> Arc<Self> {
+        Self::split(&base.clone(), base, all_namespaces)
+    }
+
+    /// Like [`new`](Self::new), but the pod watch uses the connection of `watch`. It runs on the
+    /// current runtime, wherever the fleets run.
+    pub(crate) fn split(
+        watch: &KubeCluster,
+        base: Arc<KubeCluster>,
+        all_namespaces: bool,
+    ) -> Arc<Self> {
         let pods_path = match all_namespaces {
             true => "/api/v1/pods".to_owned(),
             false => base.pods_path.clone(),
         };
         Arc::new(Self {
             objects: Objects::new(base.clone()),
-            pods: PodWatch::new(base.transport.clone(), pods_path),
+            pods: PodWatch::new(watch.transport.clone(), pods_path),
             base,
             writes: Semaphore::new(MAX_WRITES as usize),
             lists: Semaphore::new(MAX_LISTS),
+            event_reads: Semaphore::new(MAX_EVENT_READS),
             lease_requests: Semaphore::new(MAX_LEASE_REQUESTS),
         })
     }

@@ -24,13 +24,15 @@ use std::{
     sync::{Arc, Mutex, OnceLock},
     time::{Duration, Instant},
 };
-use tokio::{sync::mpsc, task::AbortHandle};
+use tokio::{runtime::Handle, sync::mpsc, task::AbortHandle};
 
 /// A watch that the server closes sooner is not resumed automatically, to avoid a busy loop.
 const MIN_WATCH_DURATION: Duration = Duration::from_secs(1);
 
 pub(super) struct PodWatch {
     source: Arc<Source>,
+    /// The runtime on which the watch is opened and read.
+    runtime: Handle,
     /// The current session and its task. The lock is held while a session is opened.
     current: tokio::sync::Mutex<Option<(Arc<Session>, AbortHandle)>>,
 }
@@ -56,6 +58,7 @@ impl PodWatch {
                 transport,
                 collection,
             }),
+            runtime: Handle::current(),
             current: tokio::sync::Mutex::default(),
         })
     }
@@ -98,7 +101,9 @@ impl PodWatch {
         {
             return Ok((session.clone(), router.subscribe(fleet, from)?));
         }
-        let watch = self.source.open(from).await?;
+        let source = self.source.clone();
+        let opened = self.runtime.spawn(async move { source.open(from).await });
+        let watch = opened.await.unwrap_or(Err(WatchEnd::Closed))?;
         let mut router = PodRouter::new(from);
         let lines = router.subscribe(fleet, from)?;
         let session = Arc::new(Session {
@@ -106,7 +111,9 @@ impl PodWatch {
             clock: Mutex::new(watch.clock()),
             end: OnceLock::new(),
         });
-        let task = tokio::spawn(session.clone().run(self.source.clone(), watch));
+        let task = self
+            .runtime
+            .spawn(session.clone().run(self.source.clone(), watch));
         *current = Some((session.clone(), task.abort_handle()));
         Ok((session, lines))
     }
