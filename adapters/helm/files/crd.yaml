@@ -46,7 +46,7 @@ spec:
             description: "The desired state."
             properties:
               busyTimeout:
-                description: "How long a lower target or a rollout waits for a chosen worker. Takes a duration, or never. Default: never."
+                description: "How long a lower target or a rollout waits for a chosen worker. Takes a duration in one unit (90s, 10m, 1h), or never. Default: never."
                 type: string
               maxPending:
                 description: "Maximum workers that are requested, created or pending. Takes a whole number, or none. Default: none."
@@ -82,7 +82,7 @@ spec:
                 description: "How rollouts replace workers."
                 properties:
                   every:
-                    description: "Interval between replacements, even if the template is unchanged. Takes a duration, not 0, or never. Default: never."
+                    description: "Interval between replacements, even if the template is unchanged. Takes a duration in one unit (90s, 10m, 1h), not 0, or never. Default: never."
                     type: string
                   maxSurge:
                     description: "Maximum workers above the target. 0 requires maxUnavailable. Takes a whole number. Default: 1."
@@ -93,11 +93,11 @@ spec:
                     minimum: 0.0
                     type: integer
                   progressTimeout:
-                    description: "Time without progress after which a rollout is reported as stalled. Takes a duration, not 0, or never. Default: 10m."
+                    description: "Time without progress after which a rollout is reported as stalled. Takes a duration in one unit (90s, 10m, 1h), not 0, or never. Default: 10m."
                     type: string
                 type: object
               startTimeout:
-                description: "A scheduled pod that neither runs nor registers within this time is a startup failure. Takes a duration, not 0, or never. Default: 10m."
+                description: "A scheduled pod that neither runs nor registers within this time is a startup failure. Takes a duration in one unit (90s, 10m, 1h), not 0, or never. Default: 10m."
                 type: string
               template:
                 description: "The pod template, as in a Deployment. A change starts a rollout. A worker that exits is replaced by a new pod."

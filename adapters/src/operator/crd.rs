@@ -91,6 +91,7 @@ fn setting_schema(key: &Key) -> Value {
     let (meaning, takes, default) = (key.meaning, key.takes, key.default_text());
     let description = format!("{meaning} Takes {takes}. Default: {default}.").replace('`', "");
     // The workers of a Fleet are always self-reporting.
+    let description = description.replace("a duration", "a duration in one unit (90s, 10m, 1h)");
     let description = description.replace("With self_reporting, how", "How");
     let description = with_spec_names(&description).replace("executor", "worker");
     match takes {

@@ -7,6 +7,7 @@
 
 mod client;
 mod crd;
+mod dry_run;
 mod fleet_thread;
 mod fleets;
 mod leader;

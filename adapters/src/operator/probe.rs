@@ -39,24 +39,37 @@ impl Probe {
         Ok(probe)
     }
 
-    /// Polls the pod at `ip`. Returns `None` unless it responds with `busy` or `idle` in time.
-    pub async fn poll(&self, ip: IpAddr) -> Option<Activity> {
+    /// Polls the pod at `ip`. Fails unless it responds with `busy` or `idle` in time. The error never
+    /// quotes the body, because more users may read a Fleet than reach its pods.
+    pub async fn poll(&self, ip: IpAddr) -> Result<Activity, String> {
         let address = SocketAddr::new(ip, self.port.get());
+        let result = timeout(TIMEOUT, self.request(address)).await;
+        let result = result.unwrap_or_else(|_| Err(format!("no response within {TIMEOUT:?}")));
+        result.map_err(|error| format!("the probe of {address}{} failed: {error}", self.path))
+    }
+
+    async fn request(&self, address: SocketAddr) -> Result<Activity, String> {
         let uri = Uri::builder().scheme("http").authority(address.to_string());
-        let request = Request::get(uri.path_and_query(&*self.path).build().ok()?);
+        let uri = uri.path_and_query(&*self.path).build();
+        let request = Request::get(uri.map_err(|error| error.to_string())?);
         let request = request.header(header::CONNECTION, "close");
-        let request = request.body(Empty::<Bytes>::new()).ok()?;
-        let exchange = async {
-            let client = Client::builder(TokioExecutor::new()).build_http();
-            let response = client.request(request).await.ok();
-            let response = response.filter(|response| response.status().is_success())?;
-            let body = Limited::new(response.into_body(), MAX_BODY_BYTES);
-            Some(body.collect().await.ok()?.to_bytes())
+        let request = request.body(Empty::<Bytes>::new());
+        let request = request.map_err(|error| error.to_string())?;
+        let client = Client::builder(TokioExecutor::new()).build_http();
+        let response = match client.request(request).await {
+            Ok(response) => response,
+            Err(error) if error.is_connect() => return Err("cannot connect".to_owned()),
+            Err(_) => return Err("the connection broke, or does not use HTTP".to_owned()),
         };
-        match timeout(TIMEOUT, exchange).await.ok()??.trim_ascii() {
-            b"busy" => Some(Activity::Busy),
-            b"idle" => Some(Activity::Idle),
-            _ => None,
+        if !response.status().is_success() {
+            return Err(format!("HTTP status {}", response.status()));
+        }
+        let body = Limited::new(response.into_body(), MAX_BODY_BYTES);
+        let body = body.collect().await.map(|body| body.to_bytes());
+        match body.unwrap_or_default().trim_ascii() {
+            b"busy" => Ok(Activity::Busy),
+            b"idle" => Ok(Activity::Idle),
+            _ => Err("the body is neither `busy` nor `idle`".to_owned()),
         }
     }
 }
@@ -88,7 +101,7 @@ mod tests {
         ] {
             let probe = Probe::parse(&json!({"port": address.port(), "path": path}));
             let activity = probe.expect("valid").poll(address.ip()).await;
-            assert_eq!(activity, expected, "{path}");
+            assert_eq!(activity.ok(), expected, "{path}");
         }
     }
 

@@ -1,7 +1,7 @@
 //! Runs one Fleet: starts its controller, applies edits, and publishes its status.
 
 use super::{
-    Context,
+    Context, dry_run,
     publisher::Publisher,
     resource::FleetResource,
     settings::{GROUP, Spec},
@@ -11,7 +11,7 @@ use super::{
 use crate::{
     Fleet, Handle, Running,
     http::worker_api::Endpoint,
-    kube::{Pace, Reporter},
+    kube::{KubeCluster, Pace, Reporter},
     shell::Identity,
 };
 use evenkeel_core::input::Shutdown;
@@ -61,6 +61,7 @@ struct Runner {
 /// A running controller, and the spec that it has.
 struct Controller {
     running: Running,
+    cluster: Arc<KubeCluster>,
     spec: Spec,
     workers: Workers,
     reporter: Reporter,
@@ -79,7 +80,7 @@ impl Runner {
         }
         let fleet = self.updates.borrow_and_update().clone();
         let generation = fleet.generation();
-        let started = self.start(&fleet);
+        let started = self.start(&fleet).await;
         drop(fleet);
         match started {
             Ok(mut controller) => {
@@ -106,7 +107,7 @@ impl Runner {
         }
     }
 
-    fn start(&self, fleet: &FleetResource) -> Result<Controller, String> {
+    async fn start(&self, fleet: &FleetResource) -> Result<Controller, String> {
         let (context, (namespace, name)) = (&self.context, &fleet.key());
         // A pod in this namespace could use the operator's service account and its token key.
         if context.options.all_namespaces && *namespace == context.namespace {
@@ -116,6 +117,9 @@ impl Runner {
         let cluster = context.connection.cluster(namespace, name);
         let cluster = cluster.during(context.term.clone(), owner.clone());
         let direct = cluster.direct();
+        if !self.publisher.stored.has_accepted(fleet.generation()) {
+            dry_run::check(&direct, &spec).await?;
+        }
         // Tokens depend only on this key and the fleet's name, which is not unique.
         let key = format!("{}/{}", context.token_key, owner.uid);
         let mut builder = Fleet::builder(name.as_str())
@@ -136,7 +140,8 @@ impl Runner {
         context.registry.insert(namespace, name, &endpoint);
         Ok(Controller {
             workers: Workers::new(handle.clone(), endpoint, &self.publisher.stored),
-            reporter: Reporter::start(direct, Some(owner), handle, Pace::default()),
+            reporter: Reporter::start(direct.clone(), Some(owner), handle, Pace::default()),
+            cluster: direct,
             running,
             spec,
             generation: fleet.generation(),
@@ -156,7 +161,7 @@ impl Runner {
             tokio::select! {
                 changed = self.updates.changed() => {
                     let fleet = self.updates.borrow_and_update().clone();
-                    if changed.is_err() || !controller.apply(&fleet) {
+                    if changed.is_err() || !controller.apply(&fleet).await {
                         return;
                     }
                 }
@@ -198,6 +203,7 @@ impl Runner {
         let observation = Observation {
             fleet: controller.running.handle.look().await,
             sources: controller.workers.sources.clone(),
+            probe_error: controller.workers.probe_error(),
             template,
         };
         let (generation, error) = (controller.generation, controller.error.as_deref());
@@ -215,9 +221,15 @@ impl Controller {
 
     /// Applies an edit, or records why it is invalid. Returns `false` if the edit changes a setting
     /// that is fixed for a controller's lifetime.
-    fn apply(&mut self, fleet: &FleetResource) -> bool {
+    async fn apply(&mut self, fleet: &FleetResource) -> bool {
         self.generation = fleet.generation();
-        let spec = Spec::of(fleet);
+        let mut spec = Spec::of(fleet);
+        if let Ok(new) = &spec
+            && new.file.groups[GROUP].wish.template != self.template()
+            && let Err(error) = dry_run::check(&self.cluster, new).await
+        {
+            spec = Err(error);
+        }
         if let Ok(Spec { file, .. }) = &spec
             && file.config.clone().for_running(&self.spec.file.config) != file.config
         {

@@ -72,6 +72,8 @@ impl Sources {
 pub(super) struct Observation {
     pub fleet: FleetStatus,
     pub sources: Sources,
+    /// Why the latest probe of some worker has failed.
+    pub probe_error: Option<String>,
     /// The hash of the current template.
     pub template: u64,
 }
@@ -109,6 +111,14 @@ impl Status {
                 .filter_map(|(hash, probe)| Some((labels::template_hash(hash)?, probe.clone())))
                 .collect(),
         }
+    }
+
+    /// Returns whether an operator has found this generation of the spec valid.
+    pub fn has_accepted(&self, generation: i64) -> bool {
+        let is_invalid = self
+            .condition(STALLED)
+            .is_some_and(|it| it.reason == INVALID_SPEC);
+        self.observed_generation == generation && !is_invalid
     }
 
     /// Returns whether there are workers, and all of them are ready.
@@ -158,7 +168,14 @@ impl Status {
         };
         let (phase, reason, message) = match (error, &observation) {
             (Some(error), _) => (Phase::Stalled, INVALID_SPEC.to_owned(), error.to_owned()),
-            (None, Some(observation)) => assess(&observation.fleet),
+            (None, Some(observation)) => {
+                match (assess(&observation.fleet), &observation.probe_error) {
+                    ((phase, reason, message), Some(error)) if phase != Phase::Ready => {
+                        (phase, reason, format!("{error}; {message}"))
+                    }
+                    (assessment, _) => assessment,
+                }
+            }
             (None, None) => (Phase::Reconciling, "Starting".to_owned(), String::new()),
         };
         set(READY, phase == Phase::Ready, &reason, &message);
@@ -173,9 +190,18 @@ impl Status {
             return next;
         };
         if is_synced(&observation.fleet) {
-            match observation.sources.covers(observation.template) {
-                true => set("Reporting", true, "WorkersReport", ""),
-                false => set("Reporting", false, "NoReports", NO_REPORTS),
+            match (
+                observation.sources.covers(observation.template),
+                &observation.probe_error,
+            ) {
+                (true, error) => set(
+                    "Reporting",
+                    true,
+                    "WorkersReport",
+                    error.as_deref().unwrap_or_default(),
+                ),
+                (false, Some(error)) => set("Reporting", false, "ProbeFailed", error),
+                (false, None) => set("Reporting", false, "NoReports", NO_REPORTS),
             }
             next.set_counts(&observation);
         }
@@ -209,7 +235,13 @@ fn assess(fleet: &FleetStatus) -> (Phase, String, String) {
     };
     // Busy workers above the target may stay for hours, so they must not hold up a deployment.
     if is_synced(fleet) && group.ready.saturating_sub(group.outdated) >= group.desired {
-        let message = format!("{} of {} workers are ready", group.ready, group.desired);
+        let (ready, desired) = (group.ready, group.desired);
+        let message = match ready > desired {
+            true => format!(
+                "{ready} workers are ready, {desired} desired; busy ones stay until they are idle"
+            ),
+            false => format!("{ready} of {desired} workers are ready"),
+        };
         return (Phase::Ready, "Available".to_owned(), message);
     }
     let reasons = group.all_reasons();
@@ -239,7 +271,10 @@ fn without_times(mut fleet: FleetStatus) -> Value {
     fleet.nodes_left_out.clear();
     for group in fleet.groups.values_mut() {
         group.unmet.values_mut().for_each(|view| view.until = None);
-        group.reasons.iter_mut().for_each(|view| view.until = None);
+        for view in &mut group.reasons {
+            view.until = None;
+            view.remedy = with_spec_names(&view.remedy);
+        }
     }
     serde_json::to_value(fleet).unwrap_or_default()
 }
@@ -274,6 +309,7 @@ mod tests {
         Some(Observation {
             fleet,
             sources: sources(),
+            probe_error: None,
             template: 7,
         })
     }

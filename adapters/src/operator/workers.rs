@@ -36,19 +36,45 @@ struct Worker {
     idle_from: Option<Instant>,
     /// When its latest probe began.
     probed_at: Option<Instant>,
+    /// Whether the operator's last report on its behalf was `idle`.
+    is_reported_idle: bool,
+    /// Why its latest probe has failed, if it is expected to respond.
+    probe_error: Option<String>,
+}
+
+impl Worker {
+    /// Withdraws an `idle` report that no longer holds, instead of waiting until it expires. A worker
+    /// without one is left alone, because `busy` would also register it.
+    fn withdraw_idle(&mut self, id: ExecutorId, handle: &Handle) {
+        if std::mem::take(&mut self.is_reported_idle) {
+            let _ = handle.busy(id);
+        }
+    }
+}
+
+/// The result of one probe.
+struct Probed {
+    id: ExecutorId,
+    /// The hash of the worker's template.
+    template: u64,
+    probe: Probe,
+    /// Whether a failure means that the worker may be busy.
+    is_expected: bool,
+    result: Result<Activity, String>,
 }
 
 pub(super) struct Workers {
     handle: Handle,
     endpoint: Arc<Endpoint>,
+    /// The running workers that have not reported themselves.
     running: BTreeMap<ExecutorId, Worker>,
     pub sources: Sources,
     /// When the reports on behalf of silent workers must be repeated.
     repeat_at: Instant,
     /// Whether the workers that are about to be adopted were all ready under the last controller.
     adopts_ready_workers: bool,
-    /// The probes in flight, each with the hash of its worker's template.
-    probes: JoinSet<(ExecutorId, u64, Probe, Option<Activity>)>,
+    /// The probes in flight.
+    probes: JoinSet<Probed>,
 }
 
 impl Workers {
@@ -80,6 +106,8 @@ impl Workers {
                 ip: ip.as_ref().and_then(|ip| ip.parse().ok()),
                 idle_from: Some(Instant::now() + delay),
                 probed_at: None,
+                is_reported_idle: false,
+                probe_error: None,
             };
             self.running.insert(*executor, worker);
         }
@@ -103,7 +131,8 @@ impl Workers {
                 let _ = self.handle.busy(*id);
             }
         }
-        self.running.retain(|id, _| templates.contains_key(id));
+        self.running
+            .retain(|id, _| templates.contains_key(id) && !reporters.contains(id));
         let in_use: BTreeSet<u64> = templates.values().copied().chain([template]).collect();
         let Sources { reporting, probed } = &mut self.sources;
         reporting.retain(|hash| in_use.contains(hash));
@@ -142,9 +171,15 @@ impl Workers {
             // Pods from before the probe was added may not serve it.
             let must_respond = probe.is_some() && hash == template;
             let is_due = worker.idle_from.map_or(must_repeat, |from| from <= now);
-            if !must_respond && !self.sources.covers(hash) && is_due {
-                worker.idle_from = None;
-                let _ = self.handle.idle(id, 0);
+            let is_expected = must_respond || self.sources.probed.contains_key(&hash);
+            if !is_expected {
+                worker.probe_error = None;
+                if self.sources.reporting.contains(&hash) {
+                    worker.withdraw_idle(id, &self.handle);
+                } else if is_due {
+                    (worker.idle_from, worker.is_reported_idle) = (None, true);
+                    let _ = self.handle.idle(id, 0);
+                }
             }
             // An outdated pod serves the probe that it has responded to, which may not be the latest.
             let own = self.sources.probed.get(&hash).filter(|_| hash != template);
@@ -153,26 +188,55 @@ impl Workers {
             {
                 worker.probed_at = Some(now);
                 self.probes.spawn(async move {
-                    let activity = probe.poll(ip).await;
-                    (id, hash, probe, activity)
+                    let result = probe.poll(ip).await;
+                    Probed {
+                        id,
+                        template: hash,
+                        probe,
+                        is_expected,
+                        result,
+                    }
                 });
             }
         }
     }
 
-    /// Waits for a probe to succeed, and passes its result on. Cancellation-safe.
+    /// Waits for a probe to finish, and passes its result on. Cancellation-safe.
     pub async fn next_probe(&mut self) {
-        while let Some(result) = self.probes.join_next().await {
-            if let Ok((id, hash, probe, Some(activity))) = result {
-                self.sources.probed.insert(hash, probe);
-                let _ = match activity {
-                    Activity::Busy => self.handle.busy(id),
-                    Activity::Idle => self.handle.idle(id, 0),
-                };
-                return;
-            }
+        match self.probes.join_next().await {
+            Some(Ok(probed)) => self.on_probed(probed),
+            Some(Err(_)) => {}
+            None => std::future::pending().await,
         }
-        std::future::pending().await
+    }
+
+    fn on_probed(&mut self, probed: Probed) {
+        let Some(worker) = self.running.get_mut(&probed.id) else {
+            return;
+        };
+        match probed.result {
+            Ok(activity) => {
+                self.sources.probed.insert(probed.template, probed.probe);
+                (worker.is_reported_idle, worker.probe_error) = (activity == Activity::Idle, None);
+                let _ = match activity {
+                    Activity::Busy => self.handle.busy(probed.id),
+                    Activity::Idle => self.handle.idle(probed.id, 0),
+                };
+            }
+            // A single-threaded worker cannot respond during a task.
+            Err(error) if probed.is_expected => {
+                worker.probe_error = Some(error);
+                worker.withdraw_idle(probed.id, &self.handle);
+            }
+            Err(_) => {}
+        }
+    }
+
+    /// Returns why the latest probe has failed, for the oldest worker to which that applies.
+    pub fn probe_error(&self) -> Option<String> {
+        self.running
+            .values()
+            .find_map(|worker| worker.probe_error.clone())
     }
 }
 
@@ -186,12 +250,9 @@ mod tests {
     };
     use serde_json::json;
 
-    /// Runs two workers that never report and cannot be probed for a minute. Returns how many are
-    /// ready and how many are busy. `stored` returns the stored status for the template's hash.
-    async fn run(
-        probe: Option<&Probe>,
-        stored: impl Fn(String) -> serde_json::Value,
-    ) -> (u64, u64) {
+    /// Starts two workers that never report and cannot be probed. `stored` returns the stored status
+    /// for the template's hash, which is also returned.
+    async fn start(stored: impl Fn(String) -> serde_json::Value) -> (Workers, u64) {
         let text = "fleet: f\ngroups: {a: {target: 2, image: i, self_reporting: true}}";
         let file = file::parse(text, "").expect("valid");
         let template = file.groups["a"].wish.template;
@@ -215,12 +276,50 @@ mod tests {
             .running
             .values_mut()
             .for_each(|worker| worker.ip = None);
+        (workers, template)
+    }
+
+    /// Returns how many workers are ready and how many are busy.
+    async fn counts(workers: &Workers) -> (u64, u64) {
+        let group = &workers.handle.look().await.groups["a"];
+        (group.ready, group.busy)
+    }
+
+    /// Polls new workers for a minute, and returns their counts.
+    async fn run(
+        probe: Option<&Probe>,
+        stored: impl Fn(String) -> serde_json::Value,
+    ) -> (u64, u64) {
+        let (mut workers, template) = start(stored).await;
         for _ in 0..12 {
             tokio::time::sleep(INTERVAL).await;
             workers.poll(template, probe).await;
         }
-        let group = &handle.look().await.groups["a"];
-        (group.ready, group.busy)
+        counts(&workers).await
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn failed_probe_counts_as_busy_at_once_but_registers_no_worker() {
+        let (mut workers, template) = start(|_| json!({})).await;
+        let ids: Vec<_> = workers.running.keys().copied().collect();
+        let failure = || Err("no response".to_owned());
+        for (id, result, ready, is_idle) in [
+            (ids[0], Ok(Activity::Idle), 1, true),
+            (ids[0], failure(), 1, false),
+            (ids[1], failure(), 1, false),
+        ] {
+            let probe = Probe::parse(&json!({"port": 80, "path": "/"})).expect("valid");
+            workers.on_probed(Probed {
+                id,
+                template,
+                probe,
+                is_expected: true,
+                result,
+            });
+            let group = &workers.handle.look().await.groups["a"];
+            assert_eq!((group.ready, group.idle), (ready, u64::from(is_idle)));
+            assert_eq!(workers.probe_error().is_none(), is_idle);
+        }
     }
 
     #[tokio::test(start_paused = true)]

@@ -45,7 +45,6 @@ async fn fleet_from_apply_to_delete() {
     survive_invalid_edit_and_kill(&mut cluster, &busy).await;
     roll_out_around_busy_worker(&cluster, &busy[..1]).await;
     drain_a_node(&cluster).await;
-    // The rejections start a backoff of 30 seconds, so no later step creates pods for this Fleet.
     explain_pods_that_the_server_rejects(&cluster).await;
     delete_and_recreate(&mut cluster).await;
 }
@@ -288,12 +287,17 @@ async fn explain_pods_that_the_server_rejects(cluster: &Cluster) {
     cluster.sh(&with_policy("Invalid".into()));
     let is_explained = |_: &[Worker], fleet: &Value| {
         let conditions = fleet["status"]["conditions"].to_string();
-        conditions.contains("dnsPolicy") && condition(fleet, "Ready").is_none()
+        conditions.contains("spec.template: spec.dnsPolicy")
+            && condition(fleet, "Stalled").is_some()
     };
     let workers = cluster
         .work_until("the status says why", &[], is_explained)
         .await;
     assert_eq!(workers, before);
+    // The last valid template still replaces lost workers.
+    cluster.sh(&format!("kubectl -n shop delete pod {}", before[0].name));
+    let is_replaced = |workers: &[Worker], _: &Value| workers.len() == 3 && workers != before;
+    cluster.work_until("it is replaced", &[], is_replaced).await;
     cluster.sh(&with_policy(Value::Null));
     cluster
         .work_until("it is ready again", &[], is_ready_with(3))
