@@ -335,7 +335,10 @@ fn greedy_user_leaves_memory_and_uploads_for_others() {
     let requests = (0..1000).map(|_| pool.post(ADA, "hires", &large));
     let mut accepted: Vec<_> = requests.take_while(|response| response.0 == 200).collect();
     assert!((50..100).contains(&accepted.len()), "{}", accepted.len());
-    assert_eq!(pool.post(ADA, "hires", &large).0, 429);
+    let rejected = pool.send(ADA, "POST /v1/hires", &large, 0);
+    let rejected = std::io::read_to_string(rejected).expect("the connection is closed");
+    assert!(rejected.contains(" 429 "), "{rejected}");
+    assert!(rejected.contains("connection: close"), "{rejected}");
     let upload = json!({"args": ["x".repeat(20_000)]});
     let stalled = (0..8).map(|_| pool.send(ADA, "POST /v1/hires", &upload, 1));
     let _stalled: Vec<_> = stalled.collect();

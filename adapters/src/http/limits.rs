@@ -75,11 +75,17 @@ pub(super) async fn enforce(
         uploads = admission.uploads.clone();
         request.extensions_mut().insert(admission);
     }
-    let (request, _permit) = match Limits::read_request(request, by_executor, uploads).await {
+    let (request, permit) = match Limits::read_request(request, by_executor, uploads).await {
         Ok(buffered) => buffered,
         Err(problem) => return problem.into_response(),
     };
-    let response = next.run(request).await;
+    let by_user = request.extensions().get::<Arc<Admission>>().is_some();
+    let mut response = next.run(request).await;
+    if by_user && permit.is_some() {
+        // An idle connection would keep its large read buffer outside the pool's memory budget.
+        let close = HeaderValue::from_static("close");
+        response.headers_mut().insert(header::CONNECTION, close);
+    }
     if !is_read_only {
         // Wait until the fleet's task has processed the request. Each client then has at most one
         // message queued there, however fast it sends.
