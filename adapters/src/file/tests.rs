@@ -367,9 +367,9 @@ config failure_window: 0
 config quota_retry: 0
     fleet.yaml:2:23: config.quota_retry: 0 would retry an exceeded quota without any delay; use a value such as 10s
 group image: i, pool_size: {waiting: 1, max: 2}
-    fleet.yaml:3:12: groups.small.pool_size: requires pool: true
+    fleet.yaml:3:21: groups.small.pool_size: requires pool: true
 group image: i, pool: true, pool_size: {waiting: 3, max: 2}
-    fleet.yaml:3:12: groups.small.pool_size.max: 2 is less than waiting (3)
+    fleet.yaml:3:62: groups.small.pool_size.max: 2 is less than waiting (3)
 group image: i, self_reporting: true, pool: true
     fleet.yaml:3:37: groups.small.self_reporting: conflicts with pool, because the pool reports on its executors; remove one of them
 group image: i, self_reporting: true, report_timeout: 0
