@@ -80,9 +80,18 @@ def compute():
 """
 
 SPARK = f"""
+import glob, socket, sys
+sys.path += glob.glob("/opt/spark/python/lib/*.zip")
 from pyspark import SparkContext
 {OPEN_PORTS}
 sc = SparkContext()
+
+def shuffle():
+    '''Returns the open ports of each executor, and the result of a shuffle.'''
+    on_each = sc.parallelize(range(1000), 2).barrier()
+    hosts = on_each.mapPartitions(lambda _: [(socket.gethostname(), open_ports())]).collectAsMap()
+    pairs = on_each.mapPartitions(lambda numbers: ((number % 2, number) for number in numbers))
+    return hosts, sorted(pairs.reduceByKey(max).collect())
 """
 
 #: Prints the first bytes that the server at HOST PORT sends in response to the hexadecimal REQUEST.
@@ -222,20 +231,17 @@ def test_two_users_run_dask_and_cannot_reach_each_other() -> None:
 
 def test_pyspark_job_runs_and_serves_no_other_user() -> None:
     create_notebook("eve", ("registry.example/dask:1", SPARK_IMAGE))
-    run(*in_pod("eve", "sh", "-c", "cat >job.py"), stdin=SPARK + SERVE)
-    settings = {"evenkeel.pool.group": "spark", "evenkeel.pool.token.file": TOKEN_FILE, "executor.instances": 1}
-    options = [f"--conf=spark.{key}={value}" for key, value in settings.items()]
-    submit = ["/opt/spark/bin/spark-submit", f"--master=spark+evenkeel://pool/{URL}", "--jars=/opt/spark/evenkeel-spark.jar"]
-    with session(in_pod("eve", *submit, *options, "job.py")) as eve:
-        assert eve("sc.parallelize(range(1000), 4).map(lambda n: (n % 2, n)).reduceByKey(max).sortByKey().collect()") == [
-            [0, 998],
-            [1, 999],
-        ]
-        (executor,) = hired_by("eve")
-        ports = {
-            pod_ip("notebooks", "eve"): eve("open_ports()"),
-            pod_ip("pool", executor): eve("sc.parallelize([0], 1).flatMap(lambda _: open_ports()).collect()"),
-        }
+    settings = {"evenkeel.pool.group": "spark", "evenkeel.pool.token.file": TOKEN_FILE, "executor.instances": 2, "executor.cores": 1}
+    options = " ".join(f"--conf spark.{key}={value}" for key, value in settings.items())
+    # spark-submit does not pass standard input on to a script, so Python starts Spark, as in a notebook.
+    submit = f"PYSPARK_SUBMIT_ARGS=--master spark+evenkeel://pool/{URL} --jars /opt/spark/evenkeel-spark.jar {options} pyspark-shell"
+    with session(in_pod("eve", "env", submit, "python3", "-c", SPARK + SERVE)) as eve:
+        wait_for(lambda: eve("len(sc._jsc.sc().statusTracker().getExecutorInfos())") == 3)  # including the driver
+        # A barrier stage runs on both executors, so they must fetch each other's shuffle output.
+        hosts, shuffled = eve("shuffle()")
+        assert shuffled == [[0, 998], [1, 999]]
+        assert sorted(hosts) == sorted(hired_by("eve"))
+        ports = {pod_ip("notebooks", "eve"): eve("open_ports()")} | {pod_ip("pool", pod): found for pod, found in hosts.items()}
         for host, found in ports.items():
             assert found, f"{host} has at least a block manager"
             for port in found:

@@ -31,7 +31,10 @@ public final class Standby {
     if (!environment.getOrDefault("TMPDIR", "").isEmpty()) {
       System.setProperty("java.io.tmpdir", environment.get("TMPDIR"));
     }
+    // The warm-up makes Spark advertise this machine's name instead of its address, but other pods cannot resolve a pod's name.
+    String host = Utils$.MODULE$.localHostName();
     Warmup.main(new String[0]);
+    Utils$.MODULE$.setCustomHostname(host);
     Utils$.MODULE$.clearLocalRootDirs();
     python.await();
     JsonNode assignment = pool.awaitAssignment();
