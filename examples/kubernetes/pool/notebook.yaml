@@ -18,7 +18,7 @@ spec:
   serviceAccountName: ada
   containers:
   - name: notebook
-    image: registry.example/dask:1      # the same versions as the executors, the evenkeel command, and for Dask `cryptography`
+    image: registry.example/dask:1      # the same versions as the executors, and the evenkeel command
     command: [sleep, infinity]
     env:
     - {name: EVENKEEL_CA_FILE, value: /var/run/secrets/evenkeel/ca.crt}
