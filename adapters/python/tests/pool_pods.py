@@ -231,10 +231,17 @@ def test_two_users_run_dask_and_cannot_reach_each_other() -> None:
 
 def test_pyspark_job_runs_and_serves_no_other_user() -> None:
     create_notebook("eve", ("registry.example/dask:1", SPARK_IMAGE))
-    settings = {"evenkeel.pool.group": "spark", "evenkeel.pool.token.file": TOKEN_FILE, "executor.instances": 2, "executor.cores": 1}
+    settings = {
+        "evenkeel.pool.group": "spark",
+        "evenkeel.pool.token.file": TOKEN_FILE,
+        "executor.instances": 2,
+        "executor.cores": 1,
+    }
     options = " ".join(f"--conf spark.{key}={value}" for key, value in settings.items())
     # spark-submit does not pass standard input on to a script, so Python starts Spark, as in a notebook.
-    submit = f"PYSPARK_SUBMIT_ARGS=--master spark+evenkeel://pool/{URL} --jars /opt/spark/evenkeel-spark.jar {options} pyspark-shell"
+    submit = (
+        f"PYSPARK_SUBMIT_ARGS=--master spark+evenkeel://pool/{URL} --jars /opt/spark/evenkeel-spark.jar {options} pyspark-shell"
+    )
     with session(in_pod("eve", "env", submit, "python3", "-c", SPARK + SERVE)) as eve:
         wait_for(lambda: eve("len(sc._jsc.sc().statusTracker().getExecutorInfos())") == 3)  # including the driver
         # A barrier stage runs on both executors, so they must fetch each other's shuffle output.
