@@ -331,7 +331,7 @@ mod tests {
         let has_reported = |hash| json!({"reportingTemplates": [hash]});
         assert_eq!(run(None, has_reported).await.0, 0);
         // The probe has been removed from the spec.
-        let was_probed = |hash| json!({"probedTemplates": {hash: endpoint}});
+        let was_probed = |hash: String| json!({"probedTemplates": {hash: endpoint}});
         assert_eq!(run(None, was_probed).await, (2, 0));
     }
 
