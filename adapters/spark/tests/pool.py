@@ -71,6 +71,8 @@ def measure(master):
     from pyspark import SparkConf, SparkContext
 
     conf = SparkConf().setMaster(master).set("spark.executor.instances", 0).set("spark.executor.cores", 1)
+    if command := os.environ.get("EVENKEEL_BIN"):
+        conf.set("spark.evenkeel.command", command)
     sc = SparkContext(conf=conf.set("spark.scheduler.minRegisteredResourcesRatio", 0).set("spark.ui.enabled", "false"))
     start = time.monotonic()
     sc._jsc.sc().requestExecutors(EXECUTORS)

@@ -69,7 +69,10 @@ def run(args: list[str]) -> None:
             runpy.run_module(name, run_name="__main__", alter_sys=True)
         case [script, *_] if not script.startswith("-"):
             if not os.path.exists(script):
-                raise SystemExit(f"the executor has no file {script}; send it with `evenkeel hire --file`")
+                raise SystemExit(
+                    f"cannot find {script}: the executor has no such file, and the client sent none. Check the path; "
+                    "a script needs `--file` if it is larger than 90 KiB or its name does not end in .py"
+                )
             sys.argv = args
             sys.path.insert(0, os.path.dirname(os.path.abspath(script)))
             runpy.run_path(script, run_name="__main__")

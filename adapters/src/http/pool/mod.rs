@@ -332,7 +332,7 @@ fn select_pool(api: &Api, name: Option<&str>) -> Result<Group, Problem> {
         (None, [only]) => return Ok((*only).into()),
         (_, []) => "this fleet has no pool: none of its groups sets `pool: true`".to_owned(),
         (Some(name), _) => format!(
-            "pool {name:?} not found; available pools: {}",
+            "group {name:?} is not a pool of this fleet; pool groups: {}",
             pools.join(", ")
         ),
         (None, _) => format!(
