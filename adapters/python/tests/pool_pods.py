@@ -117,7 +117,13 @@ def run(*command: Any, stdin: str | None = None) -> str:
 
 def wait_for(condition: Callable[[], Any]) -> Any:
     """Like `until`, but leaves the CPU to the cluster."""
-    return until(lambda: condition() or time.sleep(1), TIMEOUT)
+
+    def check() -> Any:
+        if not (value := condition()):
+            time.sleep(1)
+        return value
+
+    return until(check, TIMEOUT)
 
 
 def status() -> dict[str, Any]:
@@ -162,7 +168,8 @@ def session(command: list[str]) -> Iterator[Callable[[str], Any]]:
     """Runs a program that ends with SERVE. Yields a function that evaluates an expression in it."""
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as program:
         stdin, stdout = program.stdin, program.stdout
-        assert stdin and stdout
+        assert stdin
+        assert stdout
 
         def evaluate(expression: str) -> Any:
             print(expression, file=stdin, flush=True)
@@ -288,12 +295,14 @@ def test_deleted_account_loses_its_executors() -> None:
         command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
     ) as program:
         try:
-            assert program.stdout and program.stdout.readline() == "running\n"
+            assert program.stdout
+            assert program.stdout.readline() == "running\n"
             run("kubectl", "delete", "serviceaccount", "-n", "notebooks", "dan")
             _, errors = program.communicate(timeout=TIMEOUT)
         finally:
             program.kill()
-    assert program.returncode != 0 and "revoked" in errors, errors
+    assert program.returncode != 0, errors
+    assert "revoked" in errors, errors
     wait_for(lambda: not hired_by("dan"))
     again = subprocess.run(hire("dan", "pass"), input="", capture_output=True, text=True, check=False)
     assert "Kubernetes rejected the service account token" in again.stderr
