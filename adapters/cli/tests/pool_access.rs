@@ -223,6 +223,7 @@ fn edits_of_the_users_file_apply_to_open_requests_and_the_status_shows_them() {
     assert_contains(&line_with(&bob, r#""lost""#), "killed");
     wait_for_row("ada 2 3");
     wait_for_row("bob 0 0");
+    driver.wait_for_log("removed bob");
     // A leaked token is replaced: the requests that were made with it must not go on.
     driver.write("users", &format!("ada {ADA}-new 2\n"));
     wait_for_row("ada 0 0");
@@ -253,12 +254,12 @@ fn token_of_a_pool_executor_allows_no_reports() {
 fn token_file_applies_with_the_name_of_a_fleet() {
     let driver = Driver::with_users(&format!("ada {ADA}\n"));
     driver.write("ada", ADA);
-    driver.write("bob", BOB);
+    driver.write("bob", &format!("bob {BOB} 2"));
     for (args, expected) in [
         (["status", "warm", "--token-file", "ada"], "user ada only"),
         (
             ["hire", "warm", "--token-file", "bob"],
-            "rejected the token",
+            "must contain only the token",
         ),
     ] {
         let output = driver.command(&args).output();

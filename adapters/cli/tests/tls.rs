@@ -131,6 +131,27 @@ fn usual_mistakes_are_explained() {
 }
 
 #[test]
+fn driver_reports_mismatched_files_and_a_usable_url() {
+    let (certificate, key) = Ca::new("first").issue("localhost");
+    let other = Ca::new("other").0.pem();
+    let files = [
+        ("tls.crt", &*certificate),
+        ("tls.key", &key),
+        ("ca.crt", &other),
+    ];
+    let driver = Driver::start(
+        FLEET,
+        &files,
+        &format!("{TLS} --advertise https://localhost"),
+    );
+    assert_eq!(driver.url, "https://localhost");
+    driver.wait_for_log("the server's certificate is not signed by a CA in ca.crt");
+    let run = "run fleet.yaml --state other --listen 127.0.0.1:0 --tls-cert-file tls.key --tls-key-file tls.crt";
+    let (_, _, err) = driver.machine.run(&Vec::from_iter(run.split(' ')));
+    assert_contains(&err, "swapped?");
+}
+
+#[test]
 fn renewal_applies_only_once_the_pair_is_complete() {
     let (old, new) = (Ca::new("old"), Ca::new("new"));
     let driver = start(&old);
@@ -161,7 +182,10 @@ fn renewal_applies_only_once_the_pair_is_complete() {
     let has_new_ca = |out: &str| out.contains(&new.0.pem());
     driver.machine.until(&["logs", "warm", "1-2"], has_new_ca);
     let log = fs::read_to_string(driver.machine.path().join("log")).expect("text");
-    assert!(!log.contains("BEGIN"), "{log}");
+    assert!(
+        !log.contains("BEGIN") && !log.contains("will reject"),
+        "{log}"
+    );
 }
 
 #[test]

@@ -303,9 +303,16 @@ impl Api {
     fn response_error(&self, code: u16, body: &[u8]) -> ApiError {
         let url = self.name();
         let problem: Value = serde_json::from_slice(body).unwrap_or_default();
+        let mut token = self.token.iter();
+        let has_fields = token.any(|token| token.current().contains(char::is_whitespace));
         let message = match (code, problem["detail"].as_str()) {
             (401, Some(detail)) if detail.contains("service account") => {
                 format!("{url} rejected the token: {detail}")
+            }
+            (401, _) if has_fields => {
+                format!(
+                    "{url} rejected the token; its file must contain only the token, without a name or a limit"
+                )
             }
             (401, _) if self.token.is_some() => format!("{url} rejected the token"),
             (401, _) => format!("{url} requires a token; pass it with --token-file"),

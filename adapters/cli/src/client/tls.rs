@@ -4,8 +4,10 @@
 use crate::stdio;
 use rustls::{
     CertificateError, ClientConfig, RootCertStore,
+    client::verify_server_cert_signed_by_trust_anchor,
     crypto::ring,
-    pki_types::{CertificateDer, ServerName, pem::PemObject},
+    pki_types::{CertificateDer, ServerName, UnixTime, pem::PemObject},
+    server::ParsedCertificate,
 };
 use rustls_platform_verifier::BuilderVerifierExt;
 use std::{env, error::Error, fmt, path::Path, sync::Arc};
@@ -54,6 +56,24 @@ impl Trust {
             )),
             false => Ok(Self(Some(CustomCas { source, roots }))),
         }
+    }
+
+    /// Returns why a client with these custom CAs would reject the PEM `chain` of a server,
+    /// whatever its name.
+    pub fn rejection_of(&self, chain: &str) -> Option<String> {
+        let custom = self.0.as_ref()?;
+        let chain = Vec::from_iter(CertificateDer::pem_slice_iter(chain.as_bytes()).flatten());
+        let (leaf, intermediates) = chain.split_first()?;
+        let result = verify_server_cert_signed_by_trust_anchor(
+            &ParsedCertificate::try_from(leaf).ok()?,
+            &custom.roots,
+            intermediates,
+            UnixTime::now(),
+            ring::default_provider()
+                .signature_verification_algorithms
+                .all,
+        );
+        Some(explain(&result.err()?, "", Some(custom)))
     }
 
     /// Returns the custom CAs, or `None` for the system's.

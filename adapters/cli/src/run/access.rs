@@ -5,12 +5,16 @@ use crate::{
     args::RunArgs,
     client::token::read_secret,
     exit::CliError,
+    print,
     run::{certificate, polled::PolledFile, users},
     stdio,
 };
-use evenkeel::http::{Certificate, Server};
+use evenkeel::{
+    core::Name,
+    http::{Certificate, Server},
+};
 use std::{
-    collections::VecDeque,
+    collections::{BTreeSet, VecDeque},
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -36,6 +40,8 @@ enum Change {
 /// The files that configure access to the control API.
 pub struct AccessFiles {
     users: Option<(PolledFile, users::Context)>,
+    /// The names in the valid lines of the users file.
+    user_names: BTreeSet<Name>,
     /// The certificate chain and its key.
     pair: Option<(PolledFile, PolledFile)>,
     ca: Option<(PolledFile, watch::Sender<String>)>,
@@ -71,12 +77,20 @@ impl AccessFiles {
         polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let files = Self {
             users: users.transpose()?.map(|file| (file, context)),
+            user_names: BTreeSet::new(),
             pair,
             ca: ca.transpose()?,
             changes: VecDeque::new(),
             polls,
         };
-        Ok((files, certificate.transpose()?))
+        let certificate = certificate.transpose()?;
+        // Only a warning, because executors may connect to a proxy with another certificate.
+        if let (Some((chain, _)), Some((ca, _))) = (&files.pair, &files.ca)
+            && let Some(reason) = certificate::rejection_by_executors(chain, ca)
+        {
+            print::warning(&format!("executors will reject the control API: {reason}"));
+        }
+        Ok((files, certificate))
     }
 
     /// Returns the CA certificates that executors trust, if they are configured.
@@ -116,7 +130,7 @@ impl AccessFiles {
     }
 
     /// Sets the server's users to the valid lines of the users file.
-    pub fn apply_users(&self, server: &Server) -> Outcome {
+    pub fn apply_users(&mut self, server: &Server) -> Outcome {
         let (file, context) = self.users.as_ref()?;
         // A missing file is more often an accident than a request to kill all hired executors.
         let text = file.text().map_err(|reason| {
@@ -125,9 +139,16 @@ impl AccessFiles {
         let result = text.and_then(|text| {
             let (users, mut errors) = users::parse(text, context);
             let count = users.len();
+            let names = users.iter().map(|user| user.name.clone()).collect();
+            let previous = std::mem::replace(&mut self.user_names, names);
+            let removed = previous.difference(&self.user_names).map(|name| &**name);
+            let removed = match Vec::from_iter(removed).join(", ") {
+                names if names.is_empty() => names,
+                names => format!("; removed {names}"),
+            };
             server.set_users(users);
             if errors.is_empty() {
-                return Ok(format!("reloaded the pool's users: {count}"));
+                return Ok(format!("reloaded the pool's users: {count}{removed}"));
             }
             if errors.len() > MAX_LISTED_LINES {
                 let unlisted = errors.drain(MAX_LISTED_LINES..).count();
@@ -135,7 +156,7 @@ impl AccessFiles {
             }
             let (name, errors) = (file.name(), errors.join("; "));
             Err(format!(
-                "{name}: skipped invalid lines, which admit no user ({errors})"
+                "{name}: skipped invalid lines ({errors}); the other lines apply{removed}"
             ))
         });
         report(server, "users_file", "Fix the users file", result)

@@ -6,11 +6,23 @@ use evenkeel::http::{Certificate, CertificateError};
 /// Maximum size of the CA certificates that executors receive in an environment variable. Linux
 /// does not start a process with a variable over 128 KiB.
 const MAX_CA_BYTES: usize = 64 << 10;
+const BEGIN: &str = "-----BEGIN CERTIFICATE-----";
+const END: &str = "-----END CERTIFICATE-----";
+
+/// Returns why executors that trust `ca` would reject the server's `chain`.
+pub fn rejection_by_executors(chain: &PolledFile, ca: &PolledFile) -> Option<String> {
+    let trust = Trust::pem(ca.text().ok()?, ca.name()).ok()?;
+    trust.rejection_of(chain.text().ok()?)
+}
 
 /// Parses the server's certificate chain and key. An error names the file at fault.
 pub fn parse_pair(chain: &PolledFile, key: &PolledFile) -> Result<Certificate, String> {
     let certificate = Certificate::from_pem(chain.text()?.as_bytes(), key.text()?.as_bytes());
     certificate.map_err(|error| match error {
+        CertificateError::Chain if key.text().is_ok_and(|text| text.contains(BEGIN)) => format!(
+            "{}: {error}; are --tls-cert-file and --tls-key-file swapped?",
+            chain.name()
+        ),
         CertificateError::Chain => format!("{}: {error}", chain.name()),
         CertificateError::Mismatch => format!("{}: {error} in {}", key.name(), chain.name()),
         _ => format!("{}: {error}", key.name()),
@@ -19,8 +31,6 @@ pub fn parse_pair(chain: &PolledFile, key: &PolledFile) -> Result<Certificate, S
 
 /// Returns the certificates of a CA file without the rest of its text, which may be a private key.
 pub fn parse_ca(file: &PolledFile) -> Result<String, String> {
-    const BEGIN: &str = "-----BEGIN CERTIFICATE-----";
-    const END: &str = "-----END CERTIFICATE-----";
     let text = file.text()?;
     Trust::pem(text, file.name())?;
     let mut certificates = String::new();

@@ -106,11 +106,17 @@ impl ApiListener {
         }
     }
 
-    /// Returns the URL of the control API as seen from this machine.
+    /// Returns the URL of the control API as seen from this machine, or the advertised one if the
+    /// certificate is not valid for the listener's address.
     pub fn url(&self) -> Option<String> {
         let addr = self.listener.local_addr().ok()?;
-        let scheme = self.certificate.as_ref().map_or("http", |_| "https");
-        Some(format!("{scheme}://{addr}"))
+        Some(match (&self.certificate, &self.advertised) {
+            (None, _) => format!("http://{addr}"),
+            (Some(certificate), Some(url)) if !certificate.covers(&addr.ip().to_string()) => {
+                url.clone()
+            }
+            (Some(_), _) => format!("https://{addr}"),
+        })
     }
 
     /// Returns the URL at which executors reach the control API, or `None` if it is unknown or
@@ -136,7 +142,7 @@ impl ApiListener {
     /// Starts serving the fleet. `cluster` verifies service account tokens. Returns the server and
     /// the files that configure access to it.
     pub fn serve(
-        self,
+        mut self,
         handle: Handle,
         cluster: Option<Arc<KubeCluster>>,
     ) -> Result<(Server, AccessFiles), CliError> {

@@ -64,7 +64,7 @@ fn check_token(token: &str, earlier: &[PoolUser], context: &Context) -> Result<(
     } else if token == context.api_token {
         Err("the token is the control API's own token")
     } else if token.len() < MIN_TOKEN_LENGTH {
-        Err("the token must have at least 16 characters")
+        Err("the token must have at least 16 characters, and the name no spaces")
     } else if earlier.iter().any(|user| user.token == token) {
         Err("an earlier line has the same token")
     } else {
