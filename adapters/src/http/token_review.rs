@@ -131,7 +131,7 @@ struct State {
     /// A lock per client address, held for one review. It is fair, and so is `ReviewCache::pace`,
     /// so a client waits for at most one review of each other address.
     turns: HashMap<Option<IpAddr>, Weak<AsyncMutex<()>>>,
-    /// The error of the latest review, if it failed.
+    /// The error of the latest review, if it failed and has not been reported yet.
     review_error: Option<String>,
 }
 
@@ -287,7 +287,7 @@ impl ReviewCache {
     }
 
     /// Checks that the accounts among `active_users` still exist. Returns the reason if that, or
-    /// the latest review, has failed.
+    /// the latest review since the previous check, has failed.
     ///
     /// Reviewing a token again would not do: it also becomes invalid when it expires or its pod is
     /// deleted, while the user may have other pods.
@@ -309,7 +309,7 @@ impl ReviewCache {
         state
             .uids
             .retain(|account, _| active_users.contains(account) || is_cached(account));
-        error.or_else(|| state.review_error.clone())
+        error.or(state.review_error.take())
     }
 }
 
@@ -466,6 +466,10 @@ mod tests {
         let unknown = harness.verify(&token("other"), 1).await;
         assert_eq!(unknown, Err(Rejection::Unavailable("down".to_owned())));
         assert!(lock(&harness.deleted).is_empty());
+        // The problem clears even if no further token arrives.
+        *lock(&harness.server.uid) = Ok(Some("first".to_owned()));
+        assert_eq!(harness.check_accounts().await.as_deref(), Some("down"));
+        assert_eq!(harness.check_accounts().await, None);
     }
 
     #[tokio::test(start_paused = true)]
