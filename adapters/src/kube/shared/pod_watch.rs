@@ -26,7 +26,8 @@ use std::{
 };
 use tokio::{runtime::Handle, sync::mpsc, task::AbortHandle};
 
-/// A watch that the server closes sooner is not resumed automatically, to avoid a busy loop.
+/// A watch that the server closes sooner, and without any event, is not resumed automatically, to
+/// avoid a busy loop.
 const MIN_WATCH_DURATION: Duration = Duration::from_secs(1);
 
 pub(super) struct PodWatch {
@@ -138,10 +139,12 @@ impl Source {
 impl Session {
     async fn run(self: Arc<Self>, source: Arc<Source>, mut watch: RawWatch) {
         let end = loop {
-            let opened = Instant::now();
+            let (opened, before) = (Instant::now(), self.latest());
             let end = self.forward(&mut watch).await;
-            let latest = lock(&self.router).as_ref().map(|router| router.latest);
-            let is_routine = end == WatchEnd::Closed && opened.elapsed() >= MIN_WATCH_DURATION;
+            let latest = self.latest();
+            // During a burst of events, the server closes a watch as soon as it falls behind.
+            let has_worked = latest != before || opened.elapsed() >= MIN_WATCH_DURATION;
+            let is_routine = end == WatchEnd::Closed && has_worked;
             let Some(from) = latest.filter(|_| is_routine) else {
                 break end;
             };
@@ -153,6 +156,11 @@ impl Session {
         };
         tracing::debug!(?end, "the shared pod watch has ended");
         self.finish(end);
+    }
+
+    /// Returns the revision of the newest event, or `None` if the session has ended.
+    fn latest(&self) -> Option<Revision> {
+        lock(&self.router).as_ref().map(|router| router.latest)
     }
 
     /// Routes the events of one request, and returns why it ended.
