@@ -200,6 +200,8 @@ async fn survive_invalid_edit_and_kill(cluster: &mut Cluster, busy: &[Worker]) {
     cluster.work_until("it is stalled", busy, is_stalled).await;
     let field = "spec.template.spec.containers[0].name";
     assert_has(&cluster.sh("evenkeel explain tasks -n shop"), field);
+    let scaled = cluster.sh("evenkeel scale tasks workers=0 -n shop 2>&1");
+    assert_has(&scaled, "spec is invalid");
     let event = "kubectl -n shop describe fleet tasks | grep 'Warning *InvalidSpec'";
     cluster.until_ok(event).await;
 
@@ -226,7 +228,7 @@ async fn survive_invalid_edit_and_kill(cluster: &mut Cluster, busy: &[Worker]) {
 }
 
 async fn roll_out_around_busy_worker(cluster: &Cluster, busy: &[Worker]) {
-    let scaled = cluster.sh("evenkeel scale tasks workers=+3 -n shop");
+    let scaled = cluster.sh("evenkeel scale fleet/tasks +3 -n shop");
     assert_has(&scaled, "scaled to 3 executors (was 0)");
     cluster
         .work_until("there are three", busy, |workers, fleet| {

@@ -29,6 +29,11 @@ pub struct ResourceArgs {
 }
 
 impl ResourceArgs {
+    /// Returns whether any option is set.
+    pub fn is_set(&self) -> bool {
+        self.namespace.is_some() || self.context.is_some() || self.kubeconfig.is_some()
+    }
+
     /// Returns a client for the Fleet `name`, or `None` if no option is set.
     pub fn connect(&self, name: Option<&str>) -> Result<Option<Resource>, CliError> {
         let options = KubeOptions {
@@ -36,9 +41,11 @@ impl ResourceArgs {
             context: self.context.clone(),
             namespace: self.namespace.clone(),
         };
-        if options == KubeOptions::default() {
+        if !self.is_set() {
             return Ok(None);
         }
+        // Accept `fleet/NAME`, as kubectl does.
+        let name = name.map(|name| name.strip_prefix("fleet/").unwrap_or(name));
         let name = name.filter(|name| super::local::is_name(name));
         let name = name.ok_or("the name of a Fleet is required; see `kubectl get fleets`")?;
         let runtime = runtime().map_err(|error| CliError(Exit::Failed, error.to_string()))?;

@@ -38,10 +38,16 @@ pub fn is_target(text: &str) -> bool {
 
 /// Sets the targets of one or more groups.
 pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
-    reject_separate_number(args)?;
+    // A Fleet resource has only one group, so a number alone is enough.
+    let groups = match &args.groups[..] {
+        [number] if args.resource.is_set() && !is_target(number) => {
+            vec![format!("{GROUP}={number}")]
+        }
+        groups => reject_separate_number(args).map(|()| groups.to_vec())?,
+    };
     let mut selector = args.whom.clone();
     let first = selector.fleet.take_if(|fleet| is_target(fleet));
-    let amounts = parse_targets(first.iter().chain(&args.groups))?;
+    let amounts = parse_targets(first.iter().chain(&groups))?;
     if let Some(resource) = args.resource.connect(selector.fleet.as_deref())? {
         return scale_resource(&resource, &amounts);
     }
@@ -86,7 +92,15 @@ fn scale_resource(resource: &Resource, amounts: &BTreeMap<&str, Amount>) -> Resu
     };
     let before = Some(resource.replicas()?);
     let target = new_target(GROUP, *amount, before)?;
+    // Read the status first, because the edit makes it outdated.
+    let problems = resource
+        .status()
+        .map(|fleet| fleet.problems)
+        .unwrap_or_default();
     resource.scale(target)?;
+    if problems.iter().any(|it| it.problem == "invalid_spec") {
+        print::warning(&"the Fleet's spec is invalid; the new target applies once it is corrected");
+    }
     Ok(print::text(&describe_change(GROUP, before, target)))
 }
 
