@@ -5,7 +5,7 @@ receive the same tasks at the same times. Tasks sleep for 30 to 120 s. The load 
 every 10 s on average, during the first 70 s of a cycle, and every 60 s during the rest.
 
 Each workload has a real HPA that asks for one worker per task, between 1 and 10, and scales in after 30 s instead of 5 minutes.
-Its metric counts queued and running tasks, or only queued ones. A task whose pod disappears counts as killed and is submitted
+Its metric counts queued and running tasks. A task whose pod disappears counts as killed and is submitted
 again at once; Celery itself would deliver it again only after an hour. A task's wait is its total time in the queue. Pods count
 from their creation to their removal, until all three workloads have finished.
 
@@ -47,6 +47,8 @@ class Workload:
     def __init__(self, title: str, kind: str, grace_seconds: int, number: int) -> None:
         self.title, self.namespace, self.queue = title, f"benchmark-{number}", Queue(number)
         pod, labels = self.queue.worker_pod(grace_seconds), {"app": "tasks"}
+        # As PID 1, a worker ignores a SIGTERM that arrives while it starts, and then runs for its whole grace period.
+        pod["shareProcessNamespace"] = True
         spec = {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}
         self.manifest = fleet("tasks", pod) if kind == "Fleet" else manifest("apps/v1", kind, "tasks", spec=spec)
         #: The submission time and the duration of each attempt at a task.
@@ -65,9 +67,6 @@ class Workload:
         name = str(len(self.attempts))
         self.attempts[name] = (time.time(), seconds)
         self.queue.submit(name, seconds)
-
-    def queued(self) -> int:
-        return self.queue.redis.llen("celery")
 
     def unfinished(self) -> int:
         """Returns the number of queued and running tasks."""
@@ -118,9 +117,7 @@ def measure(workloads: list[Workload], tasks: list[tuple[float, float]]) -> list
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", type=int, default=1, help="the seed of the task schedule")
-    parser.add_argument("--metric", choices=["unfinished", "queued"], default="unfinished", help="the tasks that the HPA counts")
-    options = parser.parse_args()
-    tasks, metric = schedule(options.seed), getattr(Workload, options.metric)
+    tasks = schedule(parser.parse_args().seed)
     workloads = [
         Workload("Deployment, 30 s of grace", "Deployment", 30, 0),
         Workload("Deployment, 1 h of grace", "Deployment", 3600, 1),
@@ -132,7 +129,7 @@ def main() -> None:
     with (
         tempfile.TemporaryDirectory() as directory,
         redis_server(directory),
-        external_metrics.serving(lambda namespace: metric(by_namespace[namespace]), Path(directory)),
+        external_metrics.serving(lambda namespace: by_namespace[namespace].unfinished(), Path(directory)),
         running(*watch_pods, stdout=subprocess.PIPE, text=True) as watch,
     ):
         threading.Thread(target=record_pods, args=(watch, by_namespace), daemon=True).start()

@@ -53,19 +53,40 @@ def test_helm_waits_for_a_ready_fleet_and_fails_for_a_stalled_one(tmp_path):
     until("the pods are deleted", lambda: not pods("app"))
 
 
-def test_probed_worker_survives_scale_in_and_a_killed_operator():
-    apply(fleet("probed", busybox(SERVER), replicas=2, probe={"port": 8080, "path": "/state"}))
+def test_probed_workers_survive_scale_in_and_a_killed_operator():
+    def respond(pod, text):
+        sh(f"kubectl exec {pod} -- sh -c 'echo {text} >/tmp/www/state'")
+
+    def busy_replicas():
+        return get("fleet probed")["status"]["busyReplicas"]
+
+    apply(fleet("probed", busybox(SERVER), replicas=3, probe={"port": 8080, "path": "/state"}))
     wait_for("Ready", "probed")
-    until("both are seen idle", lambda: get("fleet probed")["status"]["busyReplicas"] == 0)
-    busy = pods("probed")[1]
-    sh(f"kubectl exec {busy} -- sh -c 'echo busy >/tmp/www/state'")
-    until("one is seen busy", lambda: get("fleet probed")["status"]["busyReplicas"] == 1)
+    until("all are seen idle", lambda: busy_replicas() == 0)
+    _, busy, unclear = pods("probed")
+    respond(unclear, "working")
+    respond(busy, "busy")
+    until("one is seen busy", busy_replicas)
+    # An unexpected response counts at once, and not only when the last `idle` expires after 30 s.
+    until("both are seen busy", lambda: busy_replicas() == 2, timeout=20)
     kill_operator()
     sh("kubectl scale fleet/probed --replicas=0")
-    until("the idle worker is gone", lambda: get("fleet probed")["status"]["replicas"] == 1)
-    until("only the busy worker is left", lambda: pods("probed") == [busy])
-    sh(f"kubectl exec {busy} -- sh -c 'echo idle >/tmp/www/state'")
-    until("the last worker is gone", lambda: not pods("probed"))
+    until("only the busy workers are left", lambda: pods("probed") == [busy, unclear])
+    respond(busy, "idle")
+    until("the worker that became idle is gone", lambda: pods("probed") == [unclear])
+    respond(unclear, "idle")
+    sh("kubectl wait pods -l evenkeel.dev/fleet=probed --for=delete --timeout=5m")
+
+
+def test_annotating_the_template_restarts_the_workers():
+    apply(fleet("restarted", busybox(f"echo hello; {REPORTER}")))
+    wait_for("Reporting", "restarted")
+    assert "hello" in sh("kubectl logs -l evenkeel.dev/fleet=restarted")
+    (old,) = pods("restarted")
+    patch = {"spec": {"template": {"metadata": {"annotations": {"restarted": "1"}}}}}
+    sh(f"kubectl patch fleet restarted --type=merge -p '{json.dumps(patch)}'")
+    wait_for("Ready", "restarted")
+    until("only a new worker is left", lambda: len(now := pods("restarted")) == 1 and now != [old])
 
 
 def test_metrics_name_the_fleet_and_its_namespace():
