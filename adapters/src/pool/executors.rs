@@ -2,8 +2,8 @@
 //! their timeouts.
 
 use super::{
-    ABSENT_TIMEOUT, ADOPTED, EndReason, HireId, Member, Phase, Pool, Standby, State, Step,
-    ends::End,
+    ABSENT_TIMEOUT, ADOPTED, EndReason, HireId, Member, Phase, Pool, SILENCE_TIMEOUT, Standby,
+    State, Step, ends::End,
 };
 use evenkeel_core::{
     ExecutorId, Group, Time,
@@ -76,6 +76,26 @@ impl Pool {
         }
     }
 
+    /// Returns the executors that have run for a minute without contacting the pool, each once.
+    pub fn take_silent(&mut self) -> Vec<ExecutorId> {
+        let mut silent = Vec::new();
+        for (executor, (since, is_silent)) in &mut self.uncontacted {
+            if !*is_silent && since.after(SILENCE_TIMEOUT) <= self.now {
+                *is_silent = true;
+                silent.push(*executor);
+            }
+        }
+        silent
+    }
+
+    /// Returns whether an executor of the group has been reported as silent and still is.
+    pub(super) fn has_silent(&self, group: &Group) -> bool {
+        self.uncontacted.iter().any(|(executor, (_, is_silent))| {
+            let member = self.members.get(executor);
+            *is_silent && member.is_some_and(|member| member.group.as_ref() == Some(group))
+        })
+    }
+
     fn on_leaving(&mut self, executor: ExecutorId) {
         let member = self.members.get_mut(&executor);
         match member.map(|member| &mut member.state) {
@@ -130,6 +150,8 @@ impl Pool {
                 self.members.insert(executor, Member { group, state });
                 if adopted {
                     self.timers.insert(executor, (self.now, ADOPTED));
+                } else {
+                    self.uncontacted.insert(executor, (self.now, false));
                 }
             }
         }
@@ -144,6 +166,7 @@ impl Pool {
 
     /// Makes a fresh executor available for hire.
     fn offer(&mut self, executor: ExecutorId) {
+        self.uncontacted.remove(&executor);
         self.timers.remove(&executor);
         let member = self.members.get(&executor);
         let group = member.and_then(|member| member.group.clone());
@@ -284,6 +307,7 @@ impl Pool {
 
     /// Marks an executor as being deleted, and removes it from the user and request that held it.
     fn mark_deleting(&mut self, executor: ExecutorId) {
+        self.uncontacted.remove(&executor);
         self.withdraw(executor);
         self.timers.remove(&executor);
         let member = self.members.get_mut(&executor);

@@ -42,6 +42,9 @@ pub const ADOPTED: Span = Span::seconds(20);
 /// How long a waiting executor may stay disconnected, or a reclaimed executor may stay unobserved
 /// by the fleet.
 const ABSENT_TIMEOUT: Span = Span::seconds(60);
+/// How long a running executor may take to contact the pool before that is reported. A JVM can
+/// take half of this.
+const SILENCE_TIMEOUT: Span = Span::seconds(60);
 /// How long a client has to start a reserved executor.
 const START_TIMEOUT: Span = Span::seconds(20);
 /// How long an executor has to confirm its arguments.
@@ -196,6 +199,9 @@ pub struct Pool {
     drains: BTreeMap<ExecutorId, Notice>,
     /// Timeouts after which an executor is removed, as (start time, duration).
     timers: BTreeMap<ExecutorId, (Time, Span)>,
+    /// The fresh executors that have never contacted the pool: when each started, and whether it
+    /// has been reported as silent.
+    uncontacted: BTreeMap<ExecutorId, (Time, bool)>,
     ends: Ends,
     hires: BTreeMap<HireId, Hire>,
     accounts: BTreeMap<Name, Account>,
@@ -243,6 +249,7 @@ impl Pool {
         let mut groups = self.groups.values();
         self.has_timers()
             || !self.hires.is_empty()
+            || self.uncontacted.values().any(|(_, is_silent)| !is_silent)
             || groups.any(|group| group.oversized_since.is_some())
     }
 

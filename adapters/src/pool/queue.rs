@@ -145,6 +145,7 @@ impl Pool {
             _ if capacity == 0 => WaitReason::Empty,
             Some(WaitReason::Suspended) => WaitReason::Suspended,
             _ if self.in_use(group) >= capacity => WaitReason::Busy,
+            None if self.has_silent(group) => WaitReason::Silent,
             obstacle => obstacle.unwrap_or(WaitReason::Starting),
         }
     }

@@ -90,6 +90,8 @@ pub enum WaitReason {
     Busy,
     /// Executors are being created.
     Starting,
+    /// Executors are running, but do not contact the pool.
+    Silent,
     /// The group is in backoff, because its executors fail to start.
     Failing,
     /// The fleet is halted.

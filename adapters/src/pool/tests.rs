@@ -419,3 +419,26 @@ fn statistics_count_waits_and_executor_time() {
     };
     assert_eq!((&stats.groups["g"], &stats.users["ada"]), (&group, &user));
 }
+
+#[test]
+fn executor_that_never_contacts_the_pool_is_reported_once() {
+    let mut h = Harness::new(0);
+    h.group.target = 2;
+    h.started(1, false);
+    h.started(2, false);
+    assert!(h.pool.is_active());
+    h.ask(ask("ada", 2), resumable("a"));
+    h.wait(59);
+    h.expect("Waiting #1 Starting 1");
+    assert!(h.pool.take_silent().is_empty());
+    h.exit(2);
+    h.wait(1);
+    assert_eq!(h.pool.take_silent(), [id(1)]);
+    h.wait(1);
+    assert!(h.pool.take_silent().is_empty());
+    h.expect("Waiting #1 Silent 1");
+    h.stand_by(1);
+    h.expect("Reserved #1 1");
+    h.wait(1);
+    h.expect("Waiting #1 Starting 1");
+}

@@ -14,6 +14,10 @@ pub(super) fn waiting(wait: Wait) -> Value {
         }
         WaitReason::Busy => ("busy", "all executors of the pool are hired"),
         WaitReason::Starting => ("starting", "the pool is starting new executors"),
+        WaitReason::Silent => (
+            "silent",
+            "the pool's executors run, but have not contacted it",
+        ),
         WaitReason::Failing => ("failing", "the pool's executors fail to start"),
         WaitReason::Halted => ("halted", "the pool is halted after too many failures"),
         WaitReason::Suspended => ("suspended", "the pool is suspended"),

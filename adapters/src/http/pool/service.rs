@@ -266,7 +266,16 @@ impl PoolService {
 
     /// Like [`update`](Self::update), for the [`monitor`] task, which must not wake itself.
     pub(super) fn observe(&self, observe: impl FnOnce(&mut Pool, Time)) {
-        self.apply(|state, now| observe(&mut state.pool, now));
+        let silent = self.apply(|state, now| {
+            observe(&mut state.pool, now);
+            state.pool.take_silent()
+        });
+        for executor in silent {
+            let _ = self.log_lines.try_send(format!(
+                "executor {executor} has run for a minute without contacting the pool; check its \
+                 command and package version, --advertise and the CA, and see `evenkeel logs`"
+            ));
+        }
     }
 
     fn change<T>(&self, change: impl FnOnce(&mut State, Time) -> T) -> T {
