@@ -3,7 +3,7 @@
 //! too.
 
 use evenkeel_core::{ExecutorId, Name};
-use rustls::crypto::ring::cipher_suite::TLS13_AES_128_GCM_SHA256;
+use ring::hkdf::{HKDF_SHA256, Salt};
 use std::fmt::{self, Write};
 
 /// The environment variable that holds an executor's token.
@@ -39,13 +39,12 @@ impl ExecutorTokens {
 
     /// Derives the executor's MAC using HKDF with SHA-256.
     fn derive_mac(&self, executor: &str) -> [u8; 32] {
-        let suite = TLS13_AES_128_GCM_SHA256.tls13();
-        let hkdf = suite.expect("this is a TLS 1.3 cipher suite").hkdf_provider;
-        let key = hkdf.extract_from_secret(Some(PURPOSE), self.token.as_bytes());
-        let mut mac = [0; 32];
+        let key = Salt::new(HKDF_SHA256, PURPOSE).extract(self.token.as_bytes());
         let info = [self.fleet.as_bytes(), b"/", executor.as_bytes()];
-        let result = key.expand_slice(&info, &mut mac);
-        result.expect("32 bytes is within the HKDF output limit");
+        let mut mac = [0; 32];
+        key.expand(&info, HKDF_SHA256)
+            .and_then(|output| output.fill(&mut mac))
+            .expect("a SHA-256 digest has 32 bytes");
         mac
     }
 
@@ -65,13 +64,10 @@ impl fmt::Debug for ExecutorTokens {
 }
 
 /// Compares in constant time, so that a token cannot be guessed byte by byte from response times.
+/// The time does depend on whether the lengths are equal.
 #[cfg(feature = "http")]
 pub(crate) fn constant_time_eq(given: &[u8], token: &[u8]) -> bool {
-    let differ = given
-        .iter()
-        .zip(token)
-        .fold(0, |bits, (a, b)| bits | (a ^ b));
-    differ == 0 && given.len() == token.len()
+    subtle::ConstantTimeEq::ct_eq(given, token).into()
 }
 
 #[cfg(all(test, feature = "http"))]
@@ -85,7 +81,7 @@ mod tests {
         let token = tokens.token_for(id);
         assert_eq!(tokens.verify(token.as_bytes()), Some(id));
         // The derivation must never change, because running executors keep the tokens that earlier
-        // versions gave them.
+        // versions gave them. Version 0.1.0 computed this value.
         let known = "c296aa033708394508773d803c96804dee9f46d027571657d325772dc6857b31";
         assert_eq!(token, format!("2-17.{known}"));
         let others = [
