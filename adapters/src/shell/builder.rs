@@ -2,6 +2,7 @@
 
 use super::{
     groups::{
+        GroupSpec,
         desired::{DesiredState, GroupError},
         request::RequestMaker,
     },
@@ -145,10 +146,30 @@ impl FleetBuilder {
         self
     }
 
+    /// Adds a group from the same spec that [`Handle::set_group`] takes, or replaces the group.
+    pub fn group_spec(mut self, group: impl Into<Group>, spec: GroupSpec) -> Self {
+        let group = group.into();
+        let earlier_target = self.desired.groups.get(&group).map(|group| group.target);
+        let templates = &mut self.desired.requests_mut().templates;
+        let desired_group = GroupWish {
+            target: spec.target.or(earlier_target).unwrap_or(0),
+            maximum: spec.maximum,
+            template: templates.insert(group.clone(), spec.template),
+        };
+        self.desired.groups.insert(group.clone(), desired_group);
+        self.fallbacks.insert(group.clone(), Vec::new());
+        for (after, template) in spec.fallbacks {
+            self = self.fallback(group.clone(), after, template);
+        }
+        if let Some(path) = spec.claim_path {
+            self = self.claim_path(group.clone(), path);
+        }
+        self.group_config(group, spec.config)
+    }
+
     /// Adds a fallback template to a group. New executors use it once an executor of the previous
     /// template has been unscheduled for `after`, or when executors are repeatedly preempted.
-    /// Fallbacks are tried in the order they were added. Call this after
-    /// [`templates`](Self::templates).
+    /// Fallbacks are tried in the order they were added, and replace any in the group's config.
     pub fn fallback(
         mut self,
         group: impl Into<Group>,
@@ -186,15 +207,16 @@ impl FleetBuilder {
         self
     }
 
-    /// Sets all templates at once.
+    /// Adds many templates at once, for [`wish`](Self::wish) and the config to refer to by hash.
     pub fn templates(mut self, templates: Templates) -> Self {
-        self.desired.requests_mut().templates = templates;
+        self.desired.requests_mut().templates.merge(templates);
         self
     }
 
-    /// Sets the targets and templates of all groups at once.
+    /// Adds many groups at once, each with its target and the hash of its template. A group that
+    /// was added earlier is replaced if it has the same name, and kept otherwise.
     pub fn wish(mut self, groups: BTreeMap<Group, GroupWish>) -> Self {
-        self.desired.groups = groups;
+        self.desired.groups.extend(groups);
         self
     }
 

@@ -124,6 +124,18 @@ impl Templates {
         hash
     }
 
+    /// Adds all templates of `other`. Its newest templates become the newest of their groups.
+    pub(crate) fn merge(&mut self, mut other: Self) {
+        self.newest.append(&mut other.newest);
+        self.all.append(&mut other.all);
+        self.restricted |= other.restricted;
+        for (group, hashes) in other.insertion_order {
+            let order = self.insertion_order.entry(group).or_default();
+            order.retain(|hash| !hashes.contains(hash));
+            order.extend(hashes);
+        }
+    }
+
     /// Marks the hash `inserted` as the most recent, and evicts the group's oldest template if it
     /// has too many. This bounds memory when a template changes often.
     fn evict_oldest(&mut self, group: Group, inserted: u64) {
