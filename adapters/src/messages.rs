@@ -150,19 +150,7 @@ fn refusal(refusal: &Refusal) -> String {
 
 /// Describes why a request failed.
 pub fn failure(failure: &Failure) -> String {
-    match failure {
-        Failure::Unreachable => "the cluster is unreachable".to_owned(),
-        Failure::TimedOut => "the request timed out".to_owned(),
-        Failure::Server(code) => format!("the server returned status {code}"),
-        Failure::Forbidden => "access is forbidden (RBAC)".to_owned(),
-        Failure::Unauthorized => "the credentials were not accepted".to_owned(),
-        Failure::Throttled => "the server is throttling requests".to_owned(),
-        Failure::Undecodable => "the response was invalid or too large".to_owned(),
-        Failure::RevisionTooNew => {
-            "the server has not reached the requested resource version".to_owned()
-        }
-        Failure::Expired => "the requested resource version has expired".to_owned(),
-    }
+    failure.to_string()
 }
 
 /// Formats a finding.

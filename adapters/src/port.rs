@@ -35,6 +35,9 @@ use std::{collections::BTreeMap, io, time::Duration};
 ///
 /// Implementations must not retry on their own; the core decides what to retry and when. If a
 /// future is dropped, its request may or may not have taken effect.
+///
+/// A wrapper around another cluster must also forward the provided methods. Their defaults describe
+/// a cluster without the capability, so a wrapper that omits one compiles but loses it.
 #[async_trait]
 pub trait Cluster: Send + Sync + 'static {
     /// Returns the fleet's name.
@@ -388,6 +391,6 @@ pub enum LeaseError {
     #[error("the lease does not exist")]
     Absent,
     /// Any other error. The request may or may not have taken effect.
-    #[error("the lease request failed: {0:?}")]
+    #[error("the lease request failed: {0}")]
     Failed(Failure),
 }

@@ -378,12 +378,24 @@ impl PoolSize {
 
 /// The timeouts of a group whose executors report on themselves (WORK).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct SelfReporting {
     /// An `idle` report expires after this long, and the worker then counts as busy.
     pub report_timeout: Span,
     /// A worker that a rollout or a lower target has chosen is deleted after this long, even if it
     /// is busy. `None` waits indefinitely.
     pub busy_timeout: Option<Span>,
+}
+
+impl SelfReporting {
+    /// Creates the config from its two timeouts.
+    #[must_use]
+    pub fn new(report_timeout: Span, busy_timeout: Option<Span>) -> Self {
+        Self {
+            report_timeout,
+            busy_timeout,
+        }
+    }
 }
 
 impl GroupConfig {

@@ -677,24 +677,35 @@ impl Refusal {
 }
 
 /// Why a request failed.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, thiserror::Error,
+)]
 pub enum Failure {
     /// The connection could not be established, or was lost.
+    #[error("the cluster is unreachable")]
     Unreachable,
     /// No response arrived in time.
+    #[error("the request timed out")]
     TimedOut,
     /// The server returned an error with this status code.
+    #[error("the server returned status {0}")]
     Server(u16),
     /// 403 Forbidden.
+    #[error("access is forbidden (RBAC)")]
     Forbidden,
     /// 401 Unauthorized.
+    #[error("the credentials were not accepted")]
     Unauthorized,
     /// 429 Too Many Requests.
+    #[error("the server is throttling requests")]
     Throttled,
     /// The response could not be decoded.
+    #[error("the response was invalid or too large")]
     Undecodable,
     /// The server's cache is behind the requested revision (504, cause ResourceVersionTooLarge).
+    #[error("the server has not reached the requested resource version")]
     RevisionTooNew,
     /// 410 Gone: the requested revision or continue token has expired.
+    #[error("the requested resource version has expired")]
     Expired,
 }

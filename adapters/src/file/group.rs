@@ -438,11 +438,12 @@ impl GroupKeys {
             pool_size: (self.pool_size.as_ref()).map(|size| PoolSize::new(size.waiting, size.max)),
             more_memory: self.more_memory.as_ref().map(MoreKeys::config),
             more_disk: self.more_disk.as_ref().map(MoreKeys::config),
-            self_reporting: self.self_reporting.then(|| SelfReporting {
-                report_timeout: self
-                    .report_timeout
-                    .map_or(Self::REPORT_TIMEOUT, |span| span.0),
-                busy_timeout: self.busy_timeout.and_then(|span| span.0),
+            self_reporting: self.self_reporting.then(|| {
+                SelfReporting::new(
+                    self.report_timeout
+                        .map_or(Self::REPORT_TIMEOUT, |span| span.0),
+                    self.busy_timeout.and_then(|span| span.0),
+                )
             }),
             ..self.settings()
         }

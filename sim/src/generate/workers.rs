@@ -93,10 +93,10 @@ fn generate_config(rng: &mut Generator, group: &Group) -> Config {
     config.shrinking.pending_protection = rng.choose(&[Span(0), Span::seconds(60)]);
     config.shrinking.drain_timeout = rng.choose(&[Span(0), Span::seconds(20), Span::NEVER]);
     let mut workers = defaults::group();
-    workers.self_reporting = Some(SelfReporting {
-        report_timeout: rng.choose(&[Span::seconds(15), Span::seconds(30)]),
-        busy_timeout: rng.percent(25).then(|| rng.span(1000, 60_000)),
-    });
+    workers.self_reporting = Some(SelfReporting::new(
+        rng.choose(&[Span::seconds(15), Span::seconds(30)]),
+        rng.percent(25).then(|| rng.span(1000, 60_000)),
+    ));
     let timeout = rng.choose(&[Span(0), Span(0), Span::seconds(5)]);
     workers.shrink = Shrink::Idle { timeout };
     (workers.roll.at_once, workers.roll.max_unavailable) =
