@@ -187,3 +187,72 @@ fn executors_are_adopted_without_a_boot_id() {
         assert_eq!(adopted, if run == 1 { 0 } else { 2 }, "{events}");
     }
 }
+
+/// Runs a command without `/proc`, as on macOS.
+const WITHOUT_PROC: [&str; 5] = [
+    "unshare",
+    "--mount",
+    "sh",
+    "-c",
+    r#"mount -t tmpfs none /proc && exec "$0" "$@""#,
+];
+const CANNOT_ADOPT: &str = "cannot be adopted without /proc";
+
+/// Returns a fleet that leaves its executors running, or `None` if `/proc` cannot be hidden.
+fn unit_without_proc() -> Option<Unit> {
+    let settings = "shutdown: leave\nconfig: {engine: none, healthy_after: 100ms}";
+    let unit = Unit::new(settings, WORKER);
+    let probe = unit.command(&WITHOUT_PROC, &["--version"]).output();
+    if !probe.is_ok_and(|output| output.status.success()) {
+        crate::skip::skip("hiding /proc needs the right to mount");
+        return None;
+    }
+    Some(unit)
+}
+
+/// Runs the `kill` command that a refusal to adopt suggests.
+fn run_suggested_kill(message: &str) {
+    let (_, advice) = message.split_once(CANNOT_ADOPT).expect("a refusal");
+    let kill = advice.split('`').nth(1).expect("a quoted command");
+    assert!(kill.starts_with("kill "), "{message}");
+    let status = Command::new("sh").args(["-c", kill]).status();
+    assert!(status.expect("the shell runs").success(), "{kill}");
+}
+
+#[test]
+fn without_proc_a_restarted_driver_refuses_to_duplicate_executors() {
+    let Some(unit) = unit_without_proc() else {
+        return;
+    };
+    let run = |wrapper: &[&str]| {
+        let args = ["run", "fleet.yaml", "--until-converged", "--format", "json"];
+        let output = unit.command(wrapper, &args).output();
+        let output = output.expect("the driver runs");
+        let text = [output.stdout, output.stderr].concat();
+        (output.status, String::from_utf8_lossy(&text).into_owned())
+    };
+    let (status, text) = run(&WITHOUT_PROC);
+    assert!(status.success(), "{text}");
+    unit.wait_for("1-1", "");
+    unit.wait_for("1-2", "");
+
+    let (status, refusal) = run(&WITHOUT_PROC);
+    assert!(!status.success(), "{refusal}");
+    assert!(!refusal.contains("--state"), "{refusal}");
+
+    // A driver that has `/proc` identifies the supervisors by their command lines.
+    let (status, text) = run(&[]);
+    assert!(status.success(), "{text}");
+    assert_eq!(text.matches(r#""adopted":true"#).count(), 2, "{text}");
+    assert!(!unit.0.path().join("2-1").exists(), "{text}");
+
+    run_suggested_kill(&refusal);
+    let deadline = Instant::now() + TIMEOUT;
+    while let (status, text) = run(&WITHOUT_PROC)
+        && !status.success()
+    {
+        assert!(text.contains(CANNOT_ADOPT), "{text}");
+        assert!(Instant::now() < deadline, "{text}");
+    }
+    unit.wait_for("3-1", "");
+}

@@ -1,12 +1,12 @@
 //! An exclusive lock on a state directory. It admits one driver at a time, even if the directory is
 //! deleted while that driver runs.
 
-use super::{procfs, state_dir::private_file_options};
-use crate::{lock::lock, stat::read_lossy};
+use super::state_dir::private_file_options;
+use crate::lock::lock;
+#[cfg(target_os = "linux")]
 use rustix::process::geteuid;
 use std::{
     fs::{self, File, TryLockError},
-    hash::{DefaultHasher, Hash, Hasher},
     io,
     os::unix::{fs::MetadataExt, net::UnixListener},
     path::{Path, PathBuf},
@@ -113,6 +113,7 @@ fn was_acquired(lock: Result<(), TryLockError>) -> io::Result<bool> {
 /// user has bound it, and `Some(None)` if no socket is available and only the file lock applies.
 #[cfg(target_os = "linux")]
 fn take_name(path: &Path) -> Option<Option<UnixListener>> {
+    use std::hash::{DefaultHasher, Hash, Hasher};
     use std::os::{linux::net::SocketAddrExt, unix::net::SocketAddr};
     let mut hash = DefaultHasher::new();
     path.hash(&mut hash);
@@ -134,7 +135,10 @@ fn take_name(_: &Path) -> Option<Option<UnixListener>> {
 }
 
 /// Returns whether a process of the current user has bound the abstract socket `name`.
+#[cfg(target_os = "linux")]
 fn is_bound_by_same_user(name: &str) -> bool {
+    use super::procfs;
+    use crate::stat::read_lossy;
     // `/proc/net` does not exist under `ProcSubset=pid`.
     let sockets = read_lossy("/proc/self/net/unix").unwrap_or_default();
     let mut sockets = sockets.lines().map(|line| line.split_whitespace().skip(6));

@@ -174,6 +174,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs /dev/full")]
     fn log_is_truncated_even_if_the_disk_is_full() {
         let state = tempfile::tempdir().expect("temp directory is created");
         let state_dir = StateDir::open(state.path()).expect("opened");

@@ -16,8 +16,11 @@
 //!
 //! Processes outlive their driver. The driver keeps its state in a directory, from which the
 //! fleet's next driver adopts them. A second driver that starts while the first is running waits
-//! for the lease. Adoption requires `/proc`; on other systems, processes left by a driver are not
-//! found again.
+//! for the lease.
+//!
+//! Adoption and memory limits require Linux's `/proc`. Without it, as on macOS, a driver does not
+//! take over a directory until the processes of its predecessor have exited. That check relies on
+//! the directory, so don't delete it while they run.
 //!
 //! ```no_run
 //! use evenkeel::{Fleet, PodTemplate, process::ProcessCluster};
@@ -47,6 +50,7 @@ mod supervisor;
 mod table;
 mod termination;
 mod tree;
+mod unidentified;
 
 pub(crate) use self::{node::NODE, proxy::Proxy};
 
@@ -97,12 +101,14 @@ impl ProcessCluster {
     ///
     /// # Errors
     /// Fails if the directory cannot be created, written or locked, or is owned by another user.
+    /// Without `/proc`, fails with [`io::ErrorKind::ResourceBusy`] if an earlier driver has left
+    /// processes running.
     pub fn open(state: &Path, fleet: &str) -> io::Result<Self> {
         Self::open_with(state, fleet, false)
     }
 
     /// Like [`open`](Self::open), but never starts pods, as on a cordoned node. For callers that
-    /// simulate the node themselves.
+    /// simulate the node themselves. It has the same process-wide effects.
     ///
     /// # Errors
     /// Fails in the same cases as [`open`](Self::open).
@@ -120,7 +126,10 @@ impl ProcessCluster {
         let stored = state_dir::scan_pods(state).map_err(|_| Failure::Unreachable)?;
         let stored = stored.into_iter().flatten();
         let table = ProcessTable::read().map_err(|_| Failure::Unreachable)?;
-        for pod in stored.filter(|pod| termination::is_still_running(pod, &table)) {
+        let running = stored.filter(|pod| {
+            termination::is_still_running(pod, &table) || unidentified::may_be_running(pod)
+        });
+        for pod in running {
             let _ = pods::restore(&store, &pod);
         }
         let listing = StoreClient::new(&store, fleet)
@@ -247,6 +256,10 @@ impl Cluster for ProcessCluster {
                     .state_dir
                     .handle_lease_while_locked_out(self.fleet(), &request);
             }
+            // `kept_by` explains the conflict.
+            Err(error) if error.kind() == io::ErrorKind::ResourceBusy => {
+                return Err(LeaseError::Conflict);
+            }
             Err(error) => {
                 tracing::warn!(%error, "cannot lock the state directory");
                 return Err(LeaseError::Failed(Failure::Unreachable));
@@ -270,9 +283,16 @@ impl Cluster for ProcessCluster {
     }
 
     fn kept_by(&self) -> Option<String> {
-        let is_locked_by_other = self.node.ensure_locked().is_ok_and(|ours| !ours);
         let state = self.node.state_dir.path().display();
-        is_locked_by_other.then(|| format!("another driver (using the state directory {state})"))
+        match self.node.ensure_locked() {
+            Ok(false) => Some(format!(
+                "another driver (using the state directory {state})"
+            )),
+            Err(error) if error.kind() == io::ErrorKind::ResourceBusy => {
+                Some(format!("a leftover process ({error})"))
+            }
+            _ => None,
+        }
     }
 
     fn waits_for(&self, pod: &str) -> Option<Waits> {

@@ -10,9 +10,11 @@ use super::{
     table::{ProcessTable, Scanner},
     termination::{EXIT_POLL_INTERVAL, is_still_running, remaining_signaled, terminated_with},
     tree::ProcessTree,
+    unidentified,
 };
 use crate::{
     api::pod::Terminated,
+    host::is_own_procfs,
     lock::lock,
     store::{NAMESPACE, SharedStore, leases},
 };
@@ -97,7 +99,8 @@ impl Node {
     /// done. Returns `false` if another driver holds the lock.
     ///
     /// # Errors
-    /// Fails if the directory cannot be locked or read because of an I/O error.
+    /// Fails if the directory cannot be locked or read because of an I/O error, or while it has
+    /// running processes that cannot be adopted.
     pub fn ensure_locked(self: &Arc<Self>) -> io::Result<bool> {
         let mut holds_lock = lock(&self.holds_lock);
         if !*holds_lock && self.state_dir.try_lock()? {
@@ -142,6 +145,8 @@ impl Node {
     fn load_state(self: &Arc<Self>) -> io::Result<()> {
         let table = ProcessTable::read()?;
         let pods = self.state_dir.load_pods(&table)?;
+        let is_inherited = |pod: &&StoredPod| !self.is_running(&Name::from(pod.name.as_str()));
+        unidentified::ensure_none_running(self.state_dir.path(), pods.iter().filter(is_inherited))?;
         for (fleet, spec) in self.state_dir.load_leases(&pods)? {
             self.store.transact(|server| {
                 let name = leases::name_of(&fleet);
@@ -244,6 +249,11 @@ impl Node {
             let mut limits = lock(&self.limits);
             limits.add(name, tree, limit);
             if !std::mem::replace(&mut limits.is_monitored, true) {
+                if !is_own_procfs() {
+                    tracing::warn!(
+                        "memory limits are not enforced, because /proc is not available"
+                    );
+                }
                 tokio::spawn(Arc::clone(self).enforce_memory_limits());
             }
         }

@@ -8,10 +8,11 @@ use super::{
     supervisor::{self, EXIT_CODE_PLACEHOLDER, MARKER_VARIABLE, Supervisor},
     table::ProcessTable,
     tree::ProcessTree,
+    unidentified,
 };
 use crate::{
     api::labels,
-    host::{boot_id, host_and_boot, is_gone, pid_namespace, process_start},
+    host::{boot_id, host_and_boot, is_gone, is_own_procfs, pid_namespace, process_start},
     lock::lock,
     port::{Lease, LeaseError, LeaseRequest, LeaseSpec, NUMBERS_ANNOTATION},
 };
@@ -97,7 +98,11 @@ impl Process {
 
     /// Makes the process visible if it is the running supervisor `found_pid`. That supervisor was
     /// found by its command line, so it belongs to this boot even if no boot id is available.
-    fn confirmed_by(self, found_pid: Option<u32>) -> Self {
+    fn confirmed_by(mut self, found_pid: Option<u32>) -> Self {
+        // A driver without `/proc` records no start time.
+        if self.start.is_none() && found_pid == Some(self.pid) {
+            self.start = process_start(self.pid);
+        }
         if found_pid != Some(self.pid) || !self.is_alive() {
             return self;
         }
@@ -137,6 +142,9 @@ impl Process {
     }
 }
 
+/// The file to which the supervisor writes the exit code.
+const EXIT_CODE_FILE: &str = "ended";
+
 /// The file that stores the message for a process that exceeded its memory limit.
 const OOM_FILE: &str = "over";
 
@@ -162,6 +170,13 @@ pub(super) struct StoredPod {
     pub signaled: Option<Vec<u32>>,
 }
 
+impl StoredPod {
+    /// Returns whether the supervisor has recorded that the program exited.
+    pub fn has_exit_code(&self) -> bool {
+        read_exit_code(&self.log.with_file_name(EXIT_CODE_FILE)).is_some()
+    }
+}
+
 impl StateDir {
     /// Opens the state directory, creating it if needed.
     pub fn open(path: &Path) -> io::Result<Self> {
@@ -178,9 +193,19 @@ impl StateDir {
         // Fail early on a file system without lock support, where no driver could ever acquire the
         // lock.
         if state_dir.dir_lock.try_acquire()? {
+            let checked = state_dir.ensure_adoptable();
             state_dir.dir_lock.release();
+            checked?;
         }
         Ok(state_dir)
+    }
+
+    /// Fails if an earlier driver has left processes that cannot be adopted on this system.
+    fn ensure_adoptable(&self) -> io::Result<()> {
+        if is_own_procfs() {
+            return Ok(());
+        }
+        unidentified::ensure_none_running(&self.path, scan_pods(&self.path)?.iter().flatten())
     }
 
     /// Tries to lock the directory. Returns `false` if another running driver holds the lock.
@@ -205,7 +230,7 @@ impl StateDir {
 
     /// Returns the path to which the pod's supervisor writes the exit code.
     pub fn exit_code_path(&self, name: &str) -> PathBuf {
-        self.pod_dir(name).join("ended")
+        self.pod_dir(name).join(EXIT_CODE_FILE)
     }
 
     /// Creates the files for a new pod and returns its log file.
@@ -336,8 +361,7 @@ impl StateDir {
 
     /// Returns the exit code of the pod's process, or `None` if none has been written.
     pub fn exit_code(&self, name: &str) -> Option<i32> {
-        let text = fs::read_to_string(self.exit_code_path(name)).ok()?;
-        text.trim().parse().ok()
+        read_exit_code(&self.exit_code_path(name))
     }
 
     /// Removes all state of the pod.
@@ -551,6 +575,10 @@ pub(super) fn read_lease(state: &Path, fleet: &str) -> Option<Lease> {
         revision: revision?,
         spec,
     })
+}
+
+fn read_exit_code(path: &Path) -> Option<i32> {
+    fs::read_to_string(path).ok()?.trim().parse().ok()
 }
 
 fn lease_file(state: &Path, fleet: &str) -> PathBuf {

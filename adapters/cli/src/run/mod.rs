@@ -458,10 +458,12 @@ fn describe_machine(state: &Path) -> String {
 fn process_backend(args: &RunArgs, file: &FleetFile) -> Result<Backend, CliError> {
     let state = state_dir(args, file)?;
     let cluster = ProcessCluster::open(&state, &file.fleet).map_err(|error| {
-        format!(
-            "{}: {error}; use --state to choose another directory",
-            state.display()
-        )
+        let hint = match error.kind() {
+            // With another directory, the running executors would be started a second time.
+            std::io::ErrorKind::ResourceBusy => "",
+            _ => "; use --state to choose another directory",
+        };
+        format!("{}: {error}{hint}", state.display())
     })?;
     Ok(Backend::new(cluster, describe_machine(&state)))
 }

@@ -227,8 +227,13 @@ impl LeaseKeeper {
                 self.targets = None;
                 self.begin(now, wall, operation)
             }
+            // The cluster withholds the Lease, so the last holder that was seen is out of date.
+            (State::Reading(_), Err(LeaseError::Conflict)) => {
+                self.unchanged_since = None;
+                self.finish(LeaseNews::HeldByOther)
+            }
             (
-                State::Writing(LeaseWish::Take, ..) | State::Reading(_) | State::Idle,
+                State::Writing(LeaseWish::Take, ..) | State::Idle,
                 Err(LeaseError::Conflict | LeaseError::Absent),
             ) => self.finish(LeaseNews::HeldByOther),
             // The Lease has changed since it was read, possibly by one of our own writes whose
