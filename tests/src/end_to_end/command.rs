@@ -16,7 +16,7 @@ use tokio::{
 };
 
 /// Returns the path of the `evenkeel` binary. Unless `EVENKEEL_BIN` is set, it is built on first
-/// use with the same profile as this program.
+/// use: with the `dist` profile for a benchmark, and otherwise with the same profile as this program.
 ///
 /// # Panics
 /// Panics if the build fails.
@@ -27,11 +27,12 @@ pub fn binary() -> &'static Path {
         if let Some(named) = std::env::var_os("EVENKEEL_BIN") {
             return named.into();
         }
-        let built = cargo_build()
-            .package("evenkeel-cli")
-            .bin("evenkeel")
-            .current_release()
-            .run();
+        let build = cargo_build().package("evenkeel-cli").bin("evenkeel");
+        // `cargo bench` passes this flag to each benchmark.
+        let built = match std::env::args_os().any(|arg| arg == "--bench") {
+            true => build.args(["--profile", "dist"]).run(),
+            false => build.current_release().run(),
+        };
         let built = built.unwrap_or_else(|error| panic!("failed to build evenkeel: {error}"));
         built.path().to_owned()
     })
