@@ -86,7 +86,7 @@ pub(crate) fn process_start(pid: u32) -> Option<String> {
         .map(|stat| stat.start)
 }
 
-#[cfg(test)]
+#[cfg(all(test, target_os = "linux"))]
 mod tests {
     use super::*;
 

@@ -25,16 +25,26 @@
 //! | feature | what it adds |
 //! | --- | --- |
 //! | `kubernetes` | executors as pods, in Kubernetes |
-//! | `kube` | like `kubernetes`, for programs that select the `k8s-openapi` version themselves |
-//! | `process` | executors as local processes |
+//! | `kube` | like `kubernetes`, but builds only if your program selects a `k8s-openapi` version |
+//! | `process` | executors as local processes; Unix only; includes `fake` |
 //! | `fake` | an in-memory Kubernetes with virtual time, for your tests |
 //! | `file` | fleet files |
-//! | `http` | a control API for engines in other languages, and metrics |
+//! | `http` | a control API for engines in other languages, and metrics; includes `file` and `page` |
 //! | `operator` | the internals of `evenkeel operator`; not a stable API |
 //! | `page` | flight records rendered as HTML pages |
+//! | `openapi` | the generator of the control API's OpenAPI document; not a stable API |
+//! | `mutants` | nothing; kept for programs that enable it |
 //!
 //! `core` makes the decisions, without side effects. An engine needs its types, but none of its
 //! functions.
+
+// Marks each item on docs.rs with the features that it requires.
+#![cfg_attr(docsrs, feature(doc_cfg))]
+
+#[cfg(all(feature = "process", not(unix)))]
+compile_error!(
+    "Evenkeel's `process` feature requires Unix. Disable it; the other features don't need it."
+);
 
 pub mod autoscale;
 pub mod defaults;
@@ -63,9 +73,9 @@ pub mod page;
 #[doc(hidden)]
 pub mod pool;
 pub mod port;
-#[cfg(feature = "process")]
+#[cfg(all(feature = "process", unix))]
 pub mod process;
-#[cfg(feature = "process")]
+#[cfg(all(feature = "process", unix))]
 mod process_testing;
 #[cfg(feature = "kube")]
 mod reporter;

@@ -3,6 +3,8 @@
 
 #[cfg(feature = "fake")]
 mod autoscale;
+#[cfg(feature = "fake")]
+mod builder;
 #[cfg(all(feature = "fake", feature = "http"))]
 mod changes_over_http;
 #[cfg(feature = "fake")]
@@ -17,6 +19,7 @@ mod extras_on_fake;
 mod fake;
 #[cfg(feature = "fake")]
 mod faults_on_fake;
+mod features;
 #[cfg(feature = "fake")]
 mod fleet_on_fake;
 #[cfg(feature = "fake")]
@@ -46,13 +49,12 @@ mod page;
 mod pool;
 #[cfg(feature = "fake")]
 mod pool_pods_on_fake;
-#[cfg(feature = "process")]
+#[cfg(all(feature = "process", target_os = "linux"))]
 mod process;
 #[cfg(feature = "fake")]
 mod restricted_on_fake;
 #[cfg(feature = "fake")]
 mod rollouts_on_fake;
-#[cfg(feature = "process")]
 mod skip;
 #[cfg(feature = "fake")]
 mod targets_on_fake;

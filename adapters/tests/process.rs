@@ -1,6 +1,5 @@
 //! Fleets of real processes on this machine.
 
-#[cfg(target_os = "linux")]
 mod descendants;
 
 use evenkeel::{

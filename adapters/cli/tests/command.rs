@@ -341,6 +341,7 @@ fn closed_stdout_shuts_down_silently() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /dev/full")]
 fn fleet_keeps_running_when_stdout_is_full() {
     let (_dir, path) = fleet(FLEET);
     let full = fs::File::create("/dev/full").expect("/dev/full exists on Linux");

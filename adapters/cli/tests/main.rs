@@ -2,7 +2,9 @@
 //! linked separately.
 
 mod alerts;
+#[cfg(target_os = "linux")]
 mod api_protection;
+#[cfg(target_os = "linux")]
 mod chaos;
 mod command;
 mod completions;
@@ -21,7 +23,9 @@ mod manage;
 mod names;
 mod pool;
 mod pool_access;
+#[cfg(target_os = "linux")]
 mod pool_sharing;
+#[cfg(target_os = "linux")]
 mod processes;
 mod python;
 mod reload;
@@ -29,13 +33,16 @@ mod resource;
 mod run_output;
 mod secrets;
 mod server;
+#[cfg(target_os = "linux")]
 mod service;
 mod serving;
 #[path = "../../tests/skip.rs"]
 mod skip;
 mod spark_pods;
 mod standard_streams;
+#[cfg(target_os = "linux")]
 mod targets;
+#[cfg(target_os = "linux")]
 mod terminal;
 mod tls;
 mod validate;

@@ -334,6 +334,7 @@ groups:
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "adoption needs /proc")]
 fn process_logs_are_readable_and_next_run_adopts_processes() {
     let machine = Machine::new();
     let run = machine.start_until_ready(PROCESSES, "laptop");

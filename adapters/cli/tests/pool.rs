@@ -124,6 +124,7 @@ fn hire_exits_with_executor_status_and_executor_is_replaced() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "adoption needs /proc")]
 fn hired_executor_survives_driver_restart_and_standby_is_replaced() {
     let machine = PoolMachine::new();
     let first = machine

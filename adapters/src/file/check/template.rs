@@ -16,7 +16,7 @@ pub(in crate::file) fn template_warnings(
 ) -> Vec<Diagnostic> {
     let template_path = keys.template.as_ref().map(|_| path.then("template"));
     let mut warnings = Vec::new();
-    #[cfg(feature = "process")]
+    #[cfg(all(feature = "process", unix))]
     if let (ClusterKind::Process, Some(template_path)) = (cluster, &template_path) {
         let ignored = crate::process::ProcessCluster::ignores(template).into_iter();
         warnings

@@ -115,7 +115,7 @@ fn pid_scope_of(machine: &str) -> Option<&str> {
     Some(&machine[before_boot + 1..])
 }
 
-#[cfg(test)]
+#[cfg(all(test, target_os = "linux"))]
 mod tests {
     use super::*;
 
