@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Type checks for other systems: the command and its tests for macOS. Nothing is linked or run.
+# Type checks for other systems: the command and its tests for macOS, and the library for Windows. Nothing is linked or run.
 source .ci/lib/common.sh
 
-macos=aarch64-apple-darwin
-rustup target add "$macos"
+macos=aarch64-apple-darwin windows=x86_64-pc-windows-gnu
+rustup target add "$macos" "$windows"
 
 # Some dependencies compile C in their build scripts. A type check does not use the objects, so no compiler has to run.
 export TARGET_CC=true TARGET_AR=true
@@ -11,3 +11,18 @@ export TARGET_CC=true TARGET_AR=true
 export SDKROOT=/
 
 cargo check --locked --target "$macos" --package evenkeel-cli --all-targets
+
+# `process` enables tokio's multi-threaded runtime. Enabling it in both checks lets them share their dependencies.
+library=(cargo check --locked --target "$windows" --package evenkeel --features tokio/rt-multi-thread
+  --features "fake,file,http,kubernetes,operator,page")
+"${library[@]}"
+
+# With `process`, the build must fail with the explanation and no other error.
+log=$logs/cross-process.log
+"${library[@]}" --features process --message-format short 2>"$log" || true
+errors=$(grep -E '\.rs:[0-9]+:[0-9]+: error' "$log" || true)
+if [ "$(wc -l <<<"$errors")" != 1 ] || [[ $errors != *"feature requires Unix"* ]]; then
+  cat "$log"
+  echo "expected exactly one error for the process feature on Windows" >&2
+  exit 1
+fi

@@ -256,3 +256,27 @@ fn without_proc_a_restarted_driver_refuses_to_duplicate_executors() {
     }
     unit.wait_for("3-1", "");
 }
+
+#[test]
+fn without_proc_a_standby_waits_for_the_executors_of_a_killed_driver() {
+    let Some(unit) = unit_without_proc() else {
+        return;
+    };
+    let start = |log: &str| {
+        let log = File::create(unit.0.path().join(log)).expect("created");
+        let mut run = unit.command(&WITHOUT_PROC, &["run", "fleet.yaml"]);
+        run.stdout(log.try_clone().expect("cloned")).stderr(log);
+        Driver::start(run)
+    };
+    let leader = start("leader");
+    unit.wait_for("1-1", "");
+    unit.wait_for("1-2", "");
+    let _standby = start("standby");
+    unit.wait_for("standby", "will take over");
+    drop(leader);
+    unit.wait_for("standby", "other programs");
+    assert!(!unit.0.path().join("2-1").exists());
+
+    run_suggested_kill(&fs::read_to_string(unit.0.path().join("standby")).expect("written"));
+    unit.wait_for("2-1", "");
+}
