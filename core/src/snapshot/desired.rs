@@ -313,7 +313,7 @@ impl Reducer<'_> {
                 executor.with_extra(|extra| {
                     extra.metrics.insert(name.clone(), value);
                 });
-                executor.cancel_unneeded_resize(reducer.config);
+                executor.update_resize_retry(reducer.config);
             });
         }
     }

@@ -279,7 +279,7 @@ impl<S: Scope> Reducer<'_, S> {
         let transition = self.classify_transition(executor, view);
         self.store_view(executor, view, &transition);
         close_write(executor, transition.is_first());
-        executor.cancel_unneeded_resize(self.config);
+        executor.update_resize_retry(self.config);
         self.set_termination_reason(executor, view, &transition);
         self.apply_disruption_condition(executor, view, &transition);
         self.apply_class_change(id, executor, &transition);

@@ -357,7 +357,7 @@ impl Reducer<'_> {
         let done = matches!(outcome, Outcome::Done { .. });
         self.change(id, |reducer, executor| {
             executor.write = write;
-            executor.cancel_unneeded_resize(reducer.config);
+            executor.update_resize_retry(reducer.config);
             if done {
                 // The watch may have delivered the result before this response arrived.
                 close_write(executor, false);

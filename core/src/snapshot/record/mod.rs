@@ -127,6 +127,8 @@ pub(crate) struct Extra {
     /// SIZE: whether resizing is disabled, because the node cannot grant more memory or the server
     /// refused a resize.
     pub no_resize: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resize_backoff: Option<resize::ResizeBackoff>,
     /// The claims that the pod uses or will use.
     pub claims: Vec<Name>,
     /// MORE: the extra resources that the executor is created with, beyond its template.

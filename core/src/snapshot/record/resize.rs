@@ -1,7 +1,15 @@
 //! SIZE: decides when an executor's memory limit is raised in place.
 
 use super::{Executor, Extra, Write, WriteKind};
-use crate::config::Config;
+use crate::{config::Config, types::Time};
+use serde::{Deserialize, Serialize};
+
+/// The backoff of a failed resize, kept while the executor needs no resize.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct ResizeBackoff {
+    at: Time,
+    tries: u8,
+}
 
 impl Executor {
     /// SIZE: returns the new memory limit in bytes if the executor needs a resize.
@@ -23,13 +31,32 @@ impl Executor {
         (new_limit > memory.asked.max(memory.limit)).then_some(new_limit)
     }
 
-    /// SIZE: cancels the retry of a resize that is no longer needed.
-    pub fn cancel_unneeded_resize(&mut self, config: &Config) {
-        if let Write::Retry { kind, .. } = self.write
-            && kind == WriteKind::Resize
-            && self.resize_due(config).is_none()
-        {
-            self.write = Write::None;
+    /// SIZE: suspends the retry of a resize that is no longer needed, and resumes it when one is
+    /// needed again. Otherwise, memory use that hovers around the threshold would bypass the backoff.
+    pub fn update_resize_retry(&mut self, config: &Config) {
+        let suspended = self.extra.as_deref().and_then(|extra| extra.resize_backoff);
+        match (&self.write, suspended) {
+            (
+                &Write::Retry {
+                    kind, at, tries, ..
+                },
+                _,
+            ) if kind == WriteKind::Resize && self.resize_due(config).is_none() => {
+                self.write = Write::None;
+                self.with_extra(|extra| extra.resize_backoff = Some(ResizeBackoff { at, tries }));
+            }
+            (Write::None, Some(ResizeBackoff { at, tries }))
+                if self.resize_due(config).is_some() =>
+            {
+                self.write = Write::Retry {
+                    kind: WriteKind::Resize,
+                    at,
+                    tries,
+                    unclear: false,
+                };
+                self.with_extra(|extra| extra.resize_backoff = None);
+            }
+            _ => {}
         }
     }
 }
