@@ -1,5 +1,8 @@
 //! The `Fleet` custom resource. Its schema is in [`crd`](super::crd).
 
+// Clippy mistakes printer columns of the same type for duplicated attributes.
+#![allow(clippy::duplicated_attributes)]
+
 use super::status::Status;
 use crate::api::pod::OwnerReference;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
