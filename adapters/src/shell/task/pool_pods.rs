@@ -19,11 +19,7 @@ use evenkeel_core::{
     output::Action,
     plan::Class,
 };
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::{
     task::JoinSet,
     time::{Instant, sleep, sleep_until, timeout},
@@ -59,7 +55,7 @@ pub(in crate::shell) struct RetainedPods {
 
 /// Keeps an executor's pod, and so its log, after the executor has exited.
 #[cfg(feature = "http")]
-pub(crate) struct PodRetention(Arc<Mutex<SharedPoolPods>>, ExecutorId);
+pub(crate) struct PodRetention(Arc<std::sync::Mutex<SharedPoolPods>>, ExecutorId);
 
 #[cfg(feature = "http")]
 impl Drop for PodRetention {
