@@ -166,7 +166,13 @@ async fn user_token_only_covers_that_users_executors() {
             "receipt is invalid",
         ),
         (stolen, "executors/1-3/busy", json!({}), 401, "Bearer"),
-        ("a", "hires", json!({"group": "small"}), 409, "pool groups: warm"),
+        (
+            "a",
+            "hires",
+            json!({"group": "small"}),
+            409,
+            "pool groups: warm",
+        ),
         ("a", "hires", json!({"env": {"A=": ""}}), 422, "contain ="),
         (
             "all",

@@ -146,8 +146,12 @@ impl Scanner {
         inspect: impl FnOnce(&ProcessTable) -> R + Send + 'static,
     ) -> R {
         let table = self.fresh_table().await;
-        let result = spawn_blocking(move || inspect(&table)).await;
-        result.unwrap_or_default()
+        match spawn_blocking(move || inspect(&table)).await {
+            // The runtime is shutting down, and will drop the caller. An empty result would make
+            // the caller kill processes that are still in their grace period.
+            Err(error) if error.is_cancelled() => std::future::pending().await,
+            result => result.unwrap_or_default(),
+        }
     }
 
     async fn fresh_table(&self) -> Arc<ProcessTable> {
@@ -165,5 +169,24 @@ impl Scanner {
                 _ => sleep(RETRY_DELAY).await,
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn scan_gives_no_result_while_the_runtime_shuts_down() {
+        use futures::FutureExt;
+        let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+        let handle = runtime.handle().clone();
+        drop(runtime);
+        let _context = handle.enter();
+        // A scan that begins after the request is fresh, so only `inspect` needs a thread.
+        let began = Instant::now() + Duration::from_secs(3600);
+        let table = Arc::new(ProcessTable::read().expect("the table is read"));
+        let latest = Mutex::new(Some((began, table)));
+        assert_eq!(Scanner { latest }.inspect(|_| 1).now_or_never(), None);
     }
 }
