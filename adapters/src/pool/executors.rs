@@ -135,6 +135,14 @@ impl Pool {
                 if matches!(&claimed.state, State::Hired(hold) if hold.hire.is_some()) {
                     self.timers.remove(&executor);
                 }
+                // The fleet ignored a kill that the pool requested before the adoption.
+                let is_killed = match &claimed.state {
+                    State::Hired(hold) => hold.end_reason.is_some(),
+                    state => *state == State::Deleting,
+                };
+                if is_killed {
+                    self.steps.push(Step::Kill(executor, KillReason::Asked));
+                }
             }
             known => {
                 if known.is_some() {

@@ -239,6 +239,21 @@ fn new_driver_requeues_only_executors_that_never_started() {
 }
 
 #[test]
+fn kill_before_the_adoption_is_repeated() {
+    let mut h = Harness::new(0);
+    let hire = h.ask(keep("ada", 1), Terms::default());
+    h.ask(keep("bob", 2), Terms::default());
+    h.expect("Kept #1 1, Kept #2 2");
+    h.pool.hung_up(h.now, hire);
+    h.stand_by(1);
+    h.pool.revoke("bob");
+    h.expect("Kill 1, Refused #2 Revoked, Kill 2");
+    h.started(1, true);
+    h.started(2, true);
+    h.expect("Kill 1, Kill 2");
+}
+
+#[test]
 fn end_during_an_outage_is_reported_to_the_hirer_alone() {
     let mut h = Harness::new(1);
     h.exit(7);
