@@ -4,7 +4,7 @@
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, ground_truth::ActualPod, violated};
 use evenkeel::core::{
-    ExecutorId, Input, Output, Span,
+    ExecutorId, Input, Output, Revision, Span,
     config::{EngineMode, Shrink},
     input::{EngineReport, Outcome, PodView},
     output::{Action, Notice, Why},
@@ -19,6 +19,10 @@ pub struct JustifiedDeletes {
     /// Executors whose template was outdated when their delete was issued. The delete may be
     /// retried even if the template is reverted.
     outdated: BTreeSet<ExecutorId>,
+    /// The startup timeouts of self-reporting workers, by process, with the revision that each
+    /// delete requires. A later report is answered with `wait`, which is a worker's form of a refused
+    /// registration, so the delete may be retried at that revision.
+    timed_out: BTreeSet<(u32, ExecutorId, Revision)>,
 }
 
 impl Invariant for JustifiedDeletes {
@@ -41,7 +45,13 @@ impl Invariant for JustifiedDeletes {
                 process,
                 output:
                     Output::Execute {
-                        action: Action::Delete { executor, uid, .. },
+                        action:
+                            Action::Delete {
+                                executor,
+                                uid,
+                                revision,
+                                ..
+                            },
                         why: rule,
                         ..
                     },
@@ -71,7 +81,18 @@ impl Invariant for JustifiedDeletes {
                 // applies (SHRINK-4).
                 let drained = record.is_some_and(|record| record.drain_rule == Some(*rule));
                 let drain_continues = drained && *rule == Why::Shrink4;
-                if !drain_continues && !has_reason(ground_truth, *process, *executor, *rule) {
+                let is_worker = record.is_some_and(|record| {
+                    let group = ground_truth.config.group(&record.group);
+                    group.self_reporting.is_some()
+                });
+                let timeout = revision.filter(|_| is_worker && *rule == Why::Grow6);
+                let is_retry = timeout.is_some_and(|revision| {
+                    !self.timed_out.insert((*process, *executor, revision))
+                });
+                if !drain_continues
+                    && !is_retry
+                    && !has_reason(ground_truth, *process, *executor, *rule)
+                {
                     return violated(format!(
                         "executor {executor} was deleted under rule {}, but no input justifies it",
                         rule.rule()
