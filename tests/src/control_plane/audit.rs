@@ -105,12 +105,18 @@ pub(super) fn read(dir: &Path) -> Vec<AuditEvent> {
     events
 }
 
-/// Reads one audit log, ignoring a partially written last line.
+/// Reads one audit log, ignoring partially written events: the last one, and any that a killed
+/// server left at the start of its successor's first line.
 fn read_log(path: &Path) -> Vec<AuditEvent> {
     let text = std::fs::read_to_string(path).unwrap_or_default();
     let whole = text.rsplit_once('\n').map_or("", |(whole, _)| whole);
     whole
         .lines()
+        .map(|line| {
+            &line[line
+                .rfind(r#"{"kind":"Event","apiVersion":"audit."#)
+                .unwrap_or(0)..]
+        })
         .map(|line| {
             serde_json::from_str(line).unwrap_or_else(|error| panic!("audit log: {error}: {line}"))
         })
