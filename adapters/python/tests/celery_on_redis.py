@@ -66,7 +66,7 @@ def test_no_task_is_lost_or_repeated(tmp_path, request):
         # A rollout under constant load. The driver dies while a chosen worker finishes its tasks.
         old = fleet.executors()
         keep_busy_until(lambda: fleet.group()["busy"] == 2)
-        fleet.command("roll", "workers")
+        fleet.roll()
         keep_busy_until(lambda: "finishing tasks" in fleet.command("status"))
         fleet.kill_driver()
         before = len(logged("started"))

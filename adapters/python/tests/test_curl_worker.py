@@ -29,7 +29,7 @@ def test_documented_lines_protect_a_running_task(tmp_path):
         until(lambda: fleet.executors() == {busy})
         assert "workers: 1 busy, 0 idle" in fleet.command("status")
 
-        fleet.command("roll", "workers")
+        fleet.roll()
         until(lambda: "1 finishing tasks" in fleet.command("status"))
         both = fleet.executors()
         fleet.kill_driver()

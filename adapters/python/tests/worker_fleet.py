@@ -41,7 +41,7 @@ class WorkerFleet:
         self.driver.wait(TIMEOUT)
 
     def start_driver(self) -> None:
-        arguments = ["run", "fleet.json", "--listen", self.address, "--token-file", "token"]
+        arguments = ["run", "fleet.json", "--listen", self.address, "--token-file", "token", "--state", "state"]
         self.driver = subprocess.Popen([find_command(), *arguments], cwd=self.directory)
         until(lambda: self.command("status", check=False))
 
@@ -52,6 +52,12 @@ class WorkerFleet:
     def command(self, verb: str, *arguments: str, check: bool = True) -> str:
         command = [find_command(), verb, self.name, *arguments]
         return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=check).stdout
+
+    def roll(self) -> None:
+        """Starts a rollout, and waits until the lease records it. A driver that is killed earlier forgets the rollout."""
+        self.command("roll", "workers")
+        state = self.directory / "state"
+        until(lambda: subprocess.run(["grep", "-rqs", "evenkeel.dev/rolls", state], check=False).returncode == 0)
 
     def group(self) -> Any:
         return json.loads(self.command("status", "--format", "json"))["groups"]["workers"]
