@@ -128,6 +128,9 @@ struct State {
     tokens: HashMap<TokenHash, CacheEntry>,
     /// The UID that each account had at its latest successful review.
     uids: BTreeMap<Name, String>,
+    /// When each recently deleted UID was noticed. The API server caches successful reviews, so it
+    /// still accepts the tokens of a deleted account for some seconds.
+    deleted: HashMap<String, Instant>,
     /// A lock per client address, held for one review. It is fair, and so is `ReviewCache::pace`,
     /// so a client waits for at most one review of each other address.
     turns: HashMap<Option<IpAddr>, Weak<AsyncMutex<()>>>,
@@ -244,6 +247,7 @@ impl ReviewCache {
             Ok(user) => user.filter(|(name, _)| account_of(name).as_ref() == Some(&account)),
             Err(reason) => return self.last_known(&hash, &reason),
         };
+        let user = user.filter(|(_, uid)| !lock(&self.state).deleted.contains_key(uid));
         let is_valid = user.is_some();
         if let Some((_, uid)) = user {
             let known = lock(&self.state).uids.get(&account).cloned();
@@ -280,6 +284,8 @@ impl ReviewCache {
         let mut state = lock(&self.state);
         if state.uids.get(account).is_some_and(|known| known == uid) {
             state.uids.remove(account);
+            state.deleted.retain(|_, at| at.elapsed() < VALID_TTL);
+            state.deleted.insert(uid.to_owned(), Instant::now());
             state.tokens.retain(|_, entry| entry.account != *account);
             drop(state);
             (self.on_deleted)(account);
