@@ -33,14 +33,7 @@ impl Snapshot {
                 false => WorkReply::Wait,
             };
         };
-        // The delete of a pod that was not running is canceled if the pod has started since.
-        let may_survive = matches!(
-            executor.lifecycle,
-            Lifecycle::MarkedForDeletion {
-                precondition: Some(_),
-                ..
-            }
-        );
+        let may_survive = executor.lifecycle.has_conditional_delete();
         if !self.desired_known {
             WorkReply::Wait
         } else if !executor.is_self_reporting(config) {
@@ -117,7 +110,10 @@ impl Reducer<'_> {
                 executor.lifecycle,
                 Lifecycle::MarkedForDeletion { .. } | Lifecycle::Ended { .. }
             );
-            if sequence < before.sequence || is_deleted {
+            // A worker whose delete can still fail is told to wait rather than to stop, so its
+            // report must count if it survives.
+            let may_survive = executor.lifecycle.has_conditional_delete();
+            if sequence < before.sequence || is_deleted && !may_survive {
                 return false;
             }
             reducer.mark_healthy(id, executor);

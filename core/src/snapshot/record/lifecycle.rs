@@ -56,6 +56,18 @@ pub(crate) enum DeferredRequest {
 }
 
 impl Lifecycle {
+    /// SHRINK-1: returns whether the executor is being deleted only at a known revision, so that
+    /// the deletion is canceled if its pod has changed.
+    pub fn has_conditional_delete(&self) -> bool {
+        matches!(
+            self,
+            Self::MarkedForDeletion {
+                precondition: Some(_),
+                ..
+            }
+        )
+    }
+
     /// GROW-2: returns whether the executor is deleted so that its group can try another placement.
     /// Its slot is then reserved for the replacement.
     pub fn reserves_slot(&self) -> bool {
