@@ -26,6 +26,7 @@ pub(super) enum Auth {
     LocalUser,
     /// A Unix socket: the file system has already checked the client's permissions. A client
     /// that sends a token anyway gets only that token's permissions.
+    #[cfg_attr(not(unix), expect(dead_code, reason = "only Unix has such sockets"))]
     UnixSocket(Option<Arc<Tokens>>),
 }
 

@@ -83,14 +83,13 @@ use std::{
     time::Duration,
 };
 use tls::TlsListener;
-#[cfg(unix)]
-use tokio::net::UnixListener;
 use tokio::{
     net::TcpListener,
-    sync::{mpsc, oneshot, watch},
+    sync::{mpsc, watch},
     task::JoinSet,
-    time::sleep,
 };
+#[cfg(unix)]
+use tokio::{net::UnixListener, sync::oneshot, time::sleep};
 
 /// How long to wait for clients at shutdown.
 const SHUTDOWN_GRACE: Duration = Duration::from_secs(1);
