@@ -14,7 +14,7 @@ use evenkeel_tests::{
     control_plane::{ControlPlane, assets, missing_message},
     end_to_end::{TestEnv, binary},
 };
-use ramps::{Contender, Ramp, clear, ramp};
+use ramps::{BASELINE, Contender, Ramp, clear, ramp};
 use std::{path::PathBuf, process::ExitCode};
 
 /// Measures the speed and cost of scaling up on a real control plane. Compares Evenkeel, client-go
@@ -32,6 +32,9 @@ struct Arguments {
     /// Run only these contenders
     #[arg(long, value_delimiter = ',', value_name = "CONTENDER")]
     only: Vec<Contender>,
+    /// Also measure this `evenkeel` binary, such as a build with another profile
+    #[arg(long, value_name = "BINARY", required_if_eq("only", "baseline"))]
+    baseline: Option<PathBuf>,
     /// Do not schedule or run the pods, so that there are creates but no status changes
     #[arg(long)]
     no_nodes: bool,
@@ -66,6 +69,9 @@ async fn main() -> ExitCode {
         eprintln!("{}", missing_message());
         return ExitCode::FAILURE;
     }
+    if let Some(baseline) = &arguments.baseline {
+        BASELINE.get_or_init(|| baseline.clone());
+    }
     // Build the contenders first, so that no build runs beside a control plane.
     let _ = (binary(), client_go::binary());
     for executors in &arguments.executors {
@@ -96,6 +102,7 @@ async fn measure(arguments: &Arguments, executors: usize) {
         let mut turns: Vec<_> = Contender::ALL
             .into_iter()
             .filter(|contender| arguments.only.is_empty() || arguments.only.contains(contender))
+            .filter(|contender| *contender != Contender::Baseline || arguments.baseline.is_some())
             // The ReplicaSet is bound by the controller manager's limit of 20 requests per second,
             // so one run is enough.
             .filter(|contender| round == 1 || *contender != Contender::ReplicaSet)

@@ -9,25 +9,37 @@ use evenkeel_tests::{
     usage::Usage,
 };
 use serde_json::json;
-use std::{collections::BTreeMap, process::Stdio, time::Duration};
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+    process::Stdio,
+    sync::OnceLock,
+    time::Duration,
+};
 use tokio::process::{Child, Command};
 
 pub const TIMEOUT: Duration = Duration::from_secs(1200);
 /// The name of kube-controller-manager, both as a binary and as a user agent.
 const MANAGER: &str = "kube-controller-manager";
 
+/// The binary of [`Contender::Baseline`].
+pub static BASELINE: OnceLock<PathBuf> = OnceLock::new();
+
 /// The program that creates the pods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Contender {
     Evenkeel,
+    /// Another build of Evenkeel, named by `--baseline`.
+    Baseline,
     ClientGo,
     BareLoop,
     ReplicaSet,
 }
 
 impl Contender {
-    pub const ALL: [Self; 4] = [
+    pub const ALL: [Self; 5] = [
         Self::Evenkeel,
+        Self::Baseline,
         Self::ClientGo,
         Self::BareLoop,
         Self::ReplicaSet,
@@ -36,6 +48,7 @@ impl Contender {
     pub fn name(self) -> &'static str {
         match self {
             Self::Evenkeel => "evenkeel",
+            Self::Baseline => "baseline",
             Self::ClientGo => "client-go",
             Self::BareLoop => "bare-loop",
             Self::ReplicaSet => "replica-set",
@@ -92,7 +105,11 @@ pub async fn ramp(
     };
     let pods = u32::try_from(executors).expect("the number of pods fits in u32");
     let program = match contender {
-        Contender::Evenkeel => Some(evenkeel(env, namespace, executors)),
+        Contender::Evenkeel => Some(evenkeel(binary(), env, namespace, executors)),
+        Contender::Baseline => {
+            let baseline = BASELINE.get().expect("--baseline is set");
+            Some(evenkeel(baseline, env, namespace, executors))
+        }
         Contender::ClientGo => Some(client_go::command(env, namespace, pods)),
         Contender::BareLoop => Some(bare_loop(env, namespace, executors)),
         Contender::ReplicaSet => None,
@@ -137,13 +154,13 @@ pub fn spawn(mut program: Command) -> Child {
         .expect("the contender starts")
 }
 
-pub fn evenkeel(env: &TestEnv, fleet: &str, executors: usize) -> Command {
+pub fn evenkeel(binary: &Path, env: &TestEnv, fleet: &str, executors: usize) -> Command {
     let file = json!({"fleet": fleet, "cluster": "kube", "shutdown": "leave",
         "config": {"engine": "none", "owner": "none"},
         "groups": {"workers": {"target": executors, "image": "registry.example/worker:1"}}});
     let path = env.dir().join(fleet);
     std::fs::write(&path, file.to_string()).expect("a file");
-    let mut program = Command::new(binary());
+    let mut program = Command::new(binary);
     program.arg("run").arg(path).args(["--namespace", fleet]);
     program.arg("--kubeconfig").arg(env.kubeconfig());
     program

@@ -7,7 +7,7 @@ use crate::{
 };
 use evenkeel_tests::{
     control_plane::{AuditEvent, ControlPlane},
-    end_to_end::{TestEnv, created, wait_until},
+    end_to_end::{TestEnv, binary, created, wait_until},
 };
 use serde_json::json;
 use std::time::Duration;
@@ -26,7 +26,7 @@ pub async fn measure(failures: usize) -> String {
     let [ours, theirs] = CONTENDERS;
     env.admin.create_namespace(ours).await;
     env.admin.create_namespace(theirs).await;
-    let _driver = spawn(evenkeel(&env, ours, PODS));
+    let _driver = spawn(evenkeel(binary(), &env, ours, PODS));
     create_replica_set(&env, theirs, PODS).await;
     for namespace in CONTENDERS {
         wait_until("all pods are created", TIMEOUT, async || {

@@ -54,7 +54,9 @@ pub fn medians(executors: usize, ramps: &[Ramp]) -> String {
     }
     let evenkeel = |number| median_of(Contender::Evenkeel, number);
     for (other, number, what) in [
-        (Contender::ClientGo, rate as fn(&Ramp) -> f64, "creates/s"),
+        (Contender::Baseline, rate as fn(&Ramp) -> f64, "creates/s"),
+        (Contender::Baseline, cpu, "CPU"),
+        (Contender::ClientGo, rate, "creates/s"),
         (Contender::BareLoop, rate, "creates/s"),
         (Contender::BareLoop, cpu, "CPU"),
         (Contender::ReplicaSet, rate, "creates/s"),
