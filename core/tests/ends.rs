@@ -161,12 +161,8 @@ one, and `start_failed`, a failure, if the executor had not started successfully
 ";
 
 const SOURCES: &str = "
-## Sources
-Paths refer to Kubernetes 1.36.3, containerd 2.2.0 and Kueue 0.17.0. The recorded traces come from a real kubelet, and are in
-[tests/lives](../tests/lives).
-
-| end | written by | recorded |
-| --- | --- | --- |
+[The table's source](../core/src/ends/table.rs) names, for each row, the Kubernetes code that writes the status and the
+[traces](../tests/lives) that were recorded on a real kubelet.
 ";
 
 fn quoted(values: &[&str], separator: &str) -> String {
@@ -255,20 +251,7 @@ fn render_page() -> String {
             "| `{name}` | {shows} | {by} | {reported_as} | {failure} | {meaning} |"
         );
     }
-    page += SOURCES;
-    for end in TABLE.iter().filter(|end| !end.source.is_empty()) {
-        let trace = |trace: &&str| format!("[{trace}](../tests/lives/{trace}.json)");
-        let traces: Vec<_> = end.lives.iter().map(trace).collect();
-        let source = end.source.replace("containerd ", "containerd: ");
-        let source = source.replace("kueue ", "Kueue: ");
-        let _ = writeln!(
-            page,
-            "| `{}` | {source} | {} |",
-            end.name,
-            traces.join(", ")
-        );
-    }
-    page
+    page + SOURCES
 }
 
 #[test]

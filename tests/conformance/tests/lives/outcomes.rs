@@ -312,7 +312,7 @@ fn tables_match_the_library() {
     }
 }
 
-/// docs/causes.md lists the traces for each termination kind.
+/// The termination table lists the traces for each termination kind.
 #[test]
 fn each_termination_kind_lists_its_traces() {
     let mut traces_by_end: BTreeMap<&str, Vec<String>> = BTreeMap::new();
