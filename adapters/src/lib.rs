@@ -30,7 +30,7 @@
 //! | `fake` | an in-memory Kubernetes with virtual time, for your tests |
 //! | `file` | fleet files |
 //! | `http` | a control API for engines in other languages, and metrics; includes `file` and `page` |
-//! | `operator` | the internals of `evenkeel operator`; not a stable API |
+//! | `operator` | the internals of `evenkeel operator`; includes `http` and `kube`; not a stable API |
 //! | `page` | flight records rendered as HTML pages |
 //! | `openapi` | the generator of the control API's OpenAPI document; not a stable API |
 //! | `mutants` | nothing; kept for programs that enable it |

@@ -343,7 +343,8 @@ pub struct GroupConfig {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<u64>,
     /// Whether the group is a pool, whose executors wait until a client hires them (POOL). The exit
-    /// of a hired executor never counts as a failure.
+    /// of a hired executor never counts as a failure. A lower target removes waiting executors only
+    /// with [`Shrink::Idle`], which a fleet file sets automatically.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub pool: bool,
     /// Set if the pool adjusts the group's target to the demand (POOL). Only the pool reads this.
@@ -353,7 +354,8 @@ pub struct GroupConfig {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_hire: Option<Span>,
     /// Set if the executors report on themselves whether they are busy (WORK). Ignored in a pool and
-    /// without an engine.
+    /// without an engine. A lower target removes idle workers only with [`Shrink::Idle`], which a
+    /// fleet file sets automatically.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub self_reporting: Option<SelfReporting>,
 }

@@ -33,7 +33,7 @@ keys! {
         max_in_flight: u32 => growing.max_in_flight | "GROW-4" | "a whole number, at least 1" | "`128`" | "64",
         /// Timeout of each API request.
         request_timeout: Duration => growing.request_timeout | "GROW-4" | "a duration, not 0" | "`30s`" | "20s",
-        /// Maximum executors that are requested, created or pending.
+        /// Maximum executors that are requested, created or pending, but not queued.
         max_pending: Bound => growing.max_pending | "GROW-2" | "BOUND" | "`none`" | "50",
         /// Maximum executors, including terminating ones.
         max_executors: Bound => growing.max_executors | "GROW-2" | "BOUND" | "`none`" | "1000",
@@ -49,11 +49,11 @@ keys! {
         image_pull_patience: OrNever => growing.image_pull_patience | "GROW-6" | "OR_NEVER" | "`2m`" | "5m",
         /// Excludes nodes on which executors keep failing.
         avoid_nodes: AvoidNodesKey => growing.avoid_nodes | "GROW-7" | "a map, or `never`" | "" | "",
-        /// Scale-down deletes no pending pod younger than this.
+        /// Scale-down deletes no pending pod younger than this, unless it is queued.
         pending_protection: Duration => shrinking.pending_protection | "SHRINK-1" | "DURATION" | "`60s`" | "30s",
         /// Whether Cluster Autoscaler and Karpenter may evict only idle executors.
         protect_busy: bool => shrinking.protect_busy | "SPOT" | "SWITCH" | "`false`" | "true",
-        /// An executor is deleted after draining for this long.
+        /// An executor is deleted after draining for this long, unless `busy_timeout` applies.
         #[serde(deserialize_with = "duration_or_never")]
         drain_timeout: Duration => shrinking.drain_timeout | "SHRINK-2" | "OR_NEVER" | "`5m`" | "10m",
         /// Rate limit for deletions during scale-down.
@@ -109,7 +109,7 @@ keys! {
         max_cost: Amount => costs.max_cost | "COST" | "a number, or `none`" | "`none`" | "50",
         /// A watch without events for this long is restarted.
         #[serde(rename = "watch_idle_timeout", alias = "watch_silence")]
-        watch_silence: Duration => seeing.watch_silence | "SEE-4" | "a duration; under 75s, healthy watches restart too" | "`90s`" | "2m",
+        watch_silence: Duration => seeing.watch_silence | "SEE-4" | "a duration, not 0; under 75s, healthy watches restart too" | "`90s`" | "2m",
         /// How often pods are relisted, in case an event was lost. Deleted pods' ids are kept until
         /// then.
         relist_every: OrNever => seeing.relist_every | "SEE-4" | "a duration, not 0, or `never`" | "`5m`" | "10m",

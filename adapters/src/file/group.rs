@@ -37,13 +37,13 @@ keys! {
         target: u64 | "GROW-1" | "a whole number up to 2^30" | "`0`" | "3",
         /// Highest expected target; determines the default `max_failures`.
         #[serde(deserialize_with = "number")]
-        maximum: Option<u64> | "FAIL-1" | "a whole number, at least `target`" | "the largest target so far" | "10",
+        maximum: Option<u64> | "FAIL-1" | "a whole number, at least `target`" | "`pool_size.max`, else the largest target so far" | "10",
         /// Maximum executors that are requested, created or pending.
         max_pending: Bound => max_pending | "GROW-2" | "BOUND" | "`none`" | "5",
         /// Whether a terminating executor is replaced immediately or after it exits.
         replace: Replace => replace | "GROW-1" | "`at_once` or `after_termination`" | "`at_once`" | "after_termination",
-        /// `manual`: only the engine removes running executors. `idle`: lowering the target also
-        /// removes idle ones.
+        /// `manual`: only the engine removes running executors, except in pools and self-reporting
+        /// groups. `idle`: lowering the target also removes idle ones.
         #[serde(rename = "scale_down", alias = "shrink")]
         shrink: ShrinkKey | "SHRINK-2" | "`asked` or `idle`" | "`asked`" | "idle",
         /// With `scale_down: idle`, the idle time before removal.
@@ -120,7 +120,8 @@ keys! {
         run_as_root: bool | "" | "SWITCH" | "`false`" | "true",
         /// This text is replaced by the executor's number in all string values of the pod template.
         number_placeholder: Option<String> | "" | "TEXT" | "nothing is replaced" | "EXECUTOR_NUMBER",
-        /// Whether containers get the `EVENKEEL_*` variables.
+        /// Whether containers get the `EVENKEEL_*` variables, which pools and self-reporting workers
+        /// need.
         inject_env: bool = true | "" | "SWITCH" | "`true`" | "false",
         /// A full pod template, instead of `image`, `command`, `args`, `env`, `working_dir`,
         /// `grace_period`, `resources`, `node_selector`, `tolerations`, `restricted` and

@@ -1,3 +1,5 @@
+//! Unit tests of the pool: queueing, hiring and sizing, without I/O.
+
 use super::{executors::lost_notice, *};
 use evenkeel_core::{config::PoolSize, input::KillReason, output::Cause};
 

@@ -99,6 +99,10 @@ impl ProcessCluster {
     /// limit, because the driver keeps files open for every executor. The limit is never lowered
     /// again. Executors are started with the original soft limit.
     ///
+    /// If this process is PID 1, as in a container, the cluster also periodically reaps exited
+    /// children outside this process's own process group. Wait promptly for such children of your
+    /// own, or their exit status is lost.
+    ///
     /// # Errors
     /// Fails if the directory cannot be created, written or locked, or is owned by another user.
     /// Without `/proc`, fails with [`io::ErrorKind::ResourceBusy`] if an earlier driver has left

@@ -13,9 +13,9 @@ const CAUSES = {
   start_timeout: ["it didn't run on its node within start_timeout, or register within register_timeout", "check for volumes that can't be attached, slow images, and a blocked connection to the engine", true],
   start_failed: ["its containers couldn't start, or it exited with 0 before it became healthy; the reason is given", "fix its image, command or settings", true],
   create_rejected: ["the server rejected it as forbidden, invalid or name_taken; its message is given", "fix the template, or what the message names", true],
-  released: ["the engine released it, or the fleet ended with a drain", "nothing", false],
-  killed: ["the engine or a shutdown killed it", "nothing", false],
+  released: ["the engine released it or its group, the fleet ended with a drain, or it made way for another node, claim or template", "nothing", false],
+  killed: ["the engine, its pool or a shutdown killed it", "nothing", false],
   shrunk: ["its group was above its target", "nothing", false],
   rolled: ["a rollout replaced it", "nothing", false],
-  unhealthy: ["the engine reported it as failed, for the reason given", "check its logs", true],
+  unhealthy: ["the engine or its pool reported it as failed, for the reason given", "check its logs", true],
 };
