@@ -26,7 +26,7 @@ pub mod types;
 pub mod work;
 
 /// The earlier name of [`types`].
-#[doc(hidden)]
+#[doc(no_inline)]
 pub use types as words;
 
 pub use config::Config;
