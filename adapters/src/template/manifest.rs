@@ -95,7 +95,8 @@ impl PodTemplate {
             variables.clear();
         }
         add_variables(&mut pod, &variables);
-        pod.to_string()
+        // This runs for every pod, and `Display` would pass each token through a formatter.
+        serde_json::to_string(&pod).expect("a JSON value can be serialized")
     }
 }
 
