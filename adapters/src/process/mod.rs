@@ -45,6 +45,7 @@ mod pods;
 mod procfs;
 mod program;
 mod proxy;
+mod shebang;
 mod state_dir;
 mod supervisor;
 mod table;

@@ -1,6 +1,6 @@
 //! Converts a pod's single container into a program to run as a process.
 
-use super::supervisor::Supervisor;
+use super::{shebang::interpreter_problem, supervisor::Supervisor};
 use crate::{
     api::{labels, quantity::Quantity},
     port::PRIVATE_TMPDIR_ENV_VAR,
@@ -252,7 +252,9 @@ impl Program {
         let paths = self.env.get(OsStr::new("PATH"))?;
         let paths = std::env::split_paths(paths).map(|path| working_dir.join(path));
         let paths = std::env::join_paths(paths).ok()?;
-        which::which_in(program, Some(paths), working_dir).err()?;
+        if let Ok(found) = which::which_in(program, Some(paths), working_dir) {
+            return interpreter_problem(&found);
+        }
         let path = working_dir.join(name.strip_prefix("./").unwrap_or(name));
         Some(if !name.contains('/') {
             format!("program {name} not found in PATH")
@@ -395,6 +397,34 @@ mod tests {
         let no_program = json!({"name": "main", "command": ["/etc/passwd"]});
         let message = "/etc/passwd is not an executable file";
         assert_eq!(start_problem(no_program).as_deref(), Some(message));
+    }
+
+    #[test]
+    fn missing_interpreter_is_named_in_the_error() {
+        use std::os::unix::fs::PermissionsExt;
+        let dir = tempfile::tempdir().expect("a directory");
+        let script = dir.path().join("worker");
+        let start_problem = |text: &str| {
+            std::fs::write(&script, text).expect("the script is written");
+            let executable = std::fs::Permissions::from_mode(0o700);
+            std::fs::set_permissions(&script, executable).expect("the mode is set");
+            let program = program(json!({"name": "main", "command": [script]}));
+            program.expect("a program").start_problem()
+        };
+        for text in [
+            "#!/bin/sh\nexit\n",
+            "#! /bin/sh -e\n",
+            "#!\n",
+            "exit\r\n",
+            "",
+        ] {
+            assert_eq!(start_problem(text), None, "{text:?}");
+        }
+        let path = script.display();
+        let message = format!("{path} has Windows line endings (CRLF); save it with LF");
+        assert_eq!(start_problem("#!/bin/sh\r\nexit\r\n"), Some(message));
+        let message = format!("the interpreter /nowhere/python of {path} does not exist");
+        assert_eq!(start_problem("#!/nowhere/python -u\n"), Some(message));
     }
 
     #[test]
