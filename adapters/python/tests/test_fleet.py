@@ -16,7 +16,7 @@ FILE = {"fleet": "test", "cluster": "fake", "groups": {"small": {"target": 2, "i
 
 @pytest.fixture
 def run(tmp_path: Path) -> Iterator[Run]:
-    run = Run(tmp_path, FILE)
+    run = Run(str(tmp_path), FILE)
     yield run
     run.end()
 

@@ -67,7 +67,7 @@ class Run:
 
     def __init__(
         self,
-        folder: Path,
+        folder: str | os.PathLike[str],
         fleet: Mapping[str, Any],
         arguments: Sequence[str] = (),
         env: Mapping[str, str] | None = None,
@@ -75,6 +75,7 @@ class Run:
     ) -> None:
         #: The control API's bearer token, which keeps other local users out.
         self.token = secrets.token_urlsafe(32)
+        folder = Path(folder)
         file, token = folder / "fleet.json", folder / "token"
         for path, text in ((file, json.dumps(fleet)), (token, self.token)):
             path.unlink(missing_ok=True)
