@@ -1,4 +1,5 @@
-# The operator's image. Build it with examples/kubernetes/Dockerfile.
+# The operator's image. Build it with `docker build -t NAME:TAG - < evenkeel-image-VERSION.tar.gz`, or in a checkout with
+# examples/kubernetes/Dockerfile.
 image: ""
 imagePullSecrets: []
 

@@ -38,7 +38,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
       - name: operator
-        image: {{ required "image is required: build examples/kubernetes/Dockerfile, push it, and pass --set image=NAME:TAG" .Values.image | quote }}
+        image: {{ required "image is required: build it as values.yaml describes, push it, and pass --set image=NAME:TAG" .Values.image | quote }}
         args:
         - operator
         - --listen=[::]:7370
