@@ -111,8 +111,10 @@ impl Reducer<'_> {
                 Lifecycle::MarkedForDeletion { .. } | Lifecycle::Ended { .. }
             );
             // A worker whose delete can still fail is told to wait rather than to stop, so its
-            // report must count if it survives.
-            let may_survive = executor.lifecycle.has_conditional_delete();
+            // report must count if it survives. That requires its `Started` notice, before which it
+            // must not count as ready.
+            let may_survive =
+                executor.lifecycle.has_conditional_delete() && executor.started_reported;
             if sequence < before.sequence || is_deleted && !may_survive {
                 return false;
             }
