@@ -110,9 +110,9 @@ impl Reducer<'_> {
                 executor.lifecycle,
                 Lifecycle::MarkedForDeletion { .. } | Lifecycle::Ended { .. }
             );
-            // A worker whose delete can still fail is told to wait rather than to stop, so its
-            // report must count if it survives. That requires its `Started` notice, before which it
-            // must not count as ready.
+            // A conditional delete can still fail, so the worker gets the reply `wait` and its
+            // report is recorded. Reports before its `Started` notice are ignored, because it must
+            // not count as ready yet.
             let may_survive =
                 executor.lifecycle.has_conditional_delete() && executor.started_reported;
             if sequence < before.sequence || is_deleted && !may_survive {
