@@ -1,9 +1,13 @@
 //! Stores the fleet's Lease in a local file, for drivers that may not use the Lease API (LIVE-1).
 //!
 //! The file behaves like the API object: each write is a compare-and-swap. A writer locks
-//! `<file>.lock` and replaces the file by renaming, so readers need no lock.
+//! `<file>.lock` and replaces the file by renaming. If the disk is full, it overwrites the file
+//! instead, which is padded for that purpose. The holder restores a file that has been deleted.
 
-use crate::port::{Lease, LeaseError, LeaseRequest, LeaseSpec, NUMBERS_ANNOTATION};
+use crate::{
+    lock::lock,
+    port::{Lease, LeaseError, LeaseRequest, LeaseSpec, NUMBERS_ANNOTATION},
+};
 use evenkeel_core::{Revision, Uid, input::Failure};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -12,6 +16,7 @@ use std::{
     io::{self, ErrorKind, Write},
     num::NonZeroU64,
     path::{Path, PathBuf},
+    sync::{Arc, Mutex},
     thread,
     time::{Duration, Instant},
 };
@@ -19,6 +24,10 @@ use std::{
 /// How long a write waits for the lock. Another writer holds it only briefly, unless it is stopped.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(2);
 const LOCK_RETRY_INTERVAL: Duration = Duration::from_millis(10);
+/// The file's minimum size, which leaves room for a Lease that grows while the disk is full.
+const RESERVED_BYTES: usize = 32 << 10;
+/// The response to a Lease that does not fit. The holder then retries without its checkpoint.
+const TOO_LARGE: LeaseError = LeaseError::Failed(Failure::Server(413));
 
 /// The file that holds one fleet's Lease.
 #[derive(Clone, Debug)]
@@ -26,6 +35,8 @@ pub(super) struct LeaseFile {
     path: PathBuf,
     /// `<namespace>/<fleet>`. A file that names another fleet is never used.
     fleet: String,
+    /// The Lease that this process has written last, unless it has seen another one since.
+    written: Arc<Mutex<Option<Lease>>>,
 }
 
 /// The contents of the file.
@@ -42,7 +53,11 @@ type Response = Result<Option<Lease>, LeaseError>;
 impl LeaseFile {
     pub(super) fn new(path: PathBuf, namespace: &str, fleet: &str) -> Self {
         let fleet = format!("{namespace}/{fleet}");
-        Self { path, fleet }
+        Self {
+            path,
+            fleet,
+            written: Arc::default(),
+        }
     }
 
     /// Checks that the file is absent or holds this fleet's Lease, and that it can be written.
@@ -63,14 +78,15 @@ impl LeaseFile {
 
     fn apply(&self, request: LeaseRequest) -> io::Result<Response> {
         let _lock = match request {
-            LeaseRequest::Get => None,
+            // A read needs the lock only if it may have seen a partial overwrite.
+            LeaseRequest::Get if self.read().is_ok() => None,
             _ => Some(self.lock()?),
         };
-        Ok(match (request, self.read()?) {
+        Ok(match (request, self.current()?) {
             (LeaseRequest::Create(spec), None) => {
                 let uid = format!("{:x}", Timestamp::now().as_nanosecond());
                 let (uid, revision) = (Uid::from(&*uid), Revision(NonZeroU64::MIN));
-                Ok(Some(self.write(uid, revision, spec, true)?))
+                self.write(uid, revision, spec, true)?
             }
             (_, None) => Err(LeaseError::Absent),
             (LeaseRequest::Get, current) => Ok(current),
@@ -84,16 +100,30 @@ impl LeaseFile {
             ) if current.uid == uid && current.revision == revision => {
                 let next = Revision(revision.0.saturating_add(1));
                 let sync = reserves_ids(&current.spec, &spec);
-                Ok(Some(self.write(uid, next, spec, sync)?))
+                self.write(uid, next, spec, sync)?
             }
             (LeaseRequest::Delete { uid, revision }, Some(current))
                 if current.uid == uid && current.revision == revision =>
             {
-                fs::remove_file(&self.path)?;
+                lock(&self.written).take();
+                if self.path.exists() {
+                    fs::remove_file(&self.path)?;
+                }
                 Ok(None)
             }
             (_, Some(_)) => Err(LeaseError::Conflict),
         })
+    }
+
+    /// Returns the stored Lease or, if the file has been deleted, the one that this process wrote.
+    /// Starting over would reuse executor numbers.
+    fn current(&self) -> io::Result<Option<Lease>> {
+        let stored = self.read()?;
+        let mut written = lock(&self.written);
+        if stored.is_some() && stored != *written {
+            *written = None;
+        }
+        Ok(stored.or_else(|| written.clone()))
     }
 
     fn read(&self) -> io::Result<Option<Lease>> {
@@ -115,23 +145,41 @@ impl LeaseFile {
         }))
     }
 
-    /// Replaces the file atomically. With `sync`, also waits until the change is on disk.
+    /// Stores the Lease. With `sync`, also waits until the change is on disk.
     fn write(
         &self,
         uid: Uid,
         revision: Revision,
         spec: LeaseSpec,
         sync: bool,
-    ) -> io::Result<Lease> {
+    ) -> io::Result<Response> {
         let stored = Stored {
             fleet: self.fleet.clone(),
             uid: uid.to_string(),
             revision,
             spec,
         };
+        let json = serde_json::to_vec(&stored)?;
+        if let Err(error) = self.replace(&json, sync) {
+            let _ = fs::remove_file(self.sibling(".new"));
+            if !self.overwrite(&json, sync).map_err(|_| error)? {
+                return Ok(Err(TOO_LARGE));
+            }
+        }
+        let lease = Lease {
+            uid,
+            revision,
+            spec: stored.spec,
+        };
+        *lock(&self.written) = Some(lease.clone());
+        Ok(Ok(Some(lease)))
+    }
+
+    /// Replaces the file atomically.
+    fn replace(&self, json: &[u8], sync: bool) -> io::Result<()> {
         let temporary = self.sibling(".new");
         let mut file = File::create(&temporary)?;
-        file.write_all(&serde_json::to_vec(&stored)?)?;
+        file.write_all(&padded(json, RESERVED_BYTES))?;
         if sync {
             file.sync_all()?;
         }
@@ -140,11 +188,22 @@ impl LeaseFile {
             // Some file systems cannot sync a directory.
             let _ = File::open(self.dir()).and_then(|dir| dir.sync_all());
         }
-        Ok(Lease {
-            uid,
-            revision,
-            spec: stored.spec,
-        })
+        Ok(())
+    }
+
+    /// Overwrites the file within the space that it already has. Returns whether `json` fits.
+    fn overwrite(&self, json: &[u8], sync: bool) -> io::Result<bool> {
+        let old = fs::read(&self.path)?;
+        if json.len() > old.len() {
+            return Ok(false);
+        }
+        let mut file = File::options().write(true).open(&self.path)?;
+        // One short write, so that a crash is unlikely to interrupt it.
+        file.write_all(&padded(json, old.trim_ascii_end().len()))?;
+        if sync {
+            file.sync_all()?;
+        }
+        Ok(true)
     }
 
     fn lock(&self) -> io::Result<WriteLock> {
@@ -175,6 +234,13 @@ impl LeaseFile {
         path.push(suffix);
         path.into()
     }
+}
+
+/// Returns `json`, extended with spaces to at least `length` bytes.
+fn padded(json: &[u8], length: usize) -> Vec<u8> {
+    let mut bytes = json.to_vec();
+    bytes.resize(length.max(json.len()), b' ');
+    bytes
 }
 
 struct WriteLock(File);
@@ -267,6 +333,50 @@ mod tests {
             writers.map(|writer| writer.join().expect("no panic"))
         });
         assert_eq!(results.into_iter().filter(|won| *won).count(), 1);
+    }
+
+    #[test]
+    fn holder_restores_a_deleted_directory() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let (holder, other) = (open(dir.path(), "demo"), open(dir.path(), "demo"));
+        let written = |file, request| send(file, request).expect("a write").expect("a lease");
+        let first = written(&holder, LeaseRequest::Create(spec(7)));
+        fs::remove_dir_all(holder.dir()).expect("a removal");
+        let second = written(&holder, replace(&first, 7));
+        assert_eq!(send(&other, LeaseRequest::Get), Ok(Some(second.clone())));
+        // A former holder does not restore its outdated Lease.
+        written(&other, replace(&second, 8));
+        assert_eq!(
+            send(&holder, replace(&second, 7)),
+            Err(LeaseError::Conflict)
+        );
+        fs::remove_dir_all(holder.dir()).expect("a removal");
+        assert_eq!(send(&holder, LeaseRequest::Get), Err(LeaseError::Absent));
+    }
+
+    #[test]
+    fn writes_need_no_new_file() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let file = open(dir.path(), "demo");
+        let lease = send(&file, LeaseRequest::Create(spec(1)));
+        let mut lease = lease.expect("a write").expect("a lease");
+        // As on a full disk, the temporary file cannot be created.
+        fs::create_dir(file.sibling(".new")).expect("a directory");
+        for (bytes, fits) in [(5000, true), (RESERVED_BYTES, false), (10, true)] {
+            let mut spec = spec(2);
+            spec.annotations.insert("c".to_owned(), "d".repeat(bytes));
+            let (uid, revision) = (lease.uid.clone(), lease.revision);
+            let request = LeaseRequest::Replace {
+                uid,
+                revision,
+                spec,
+            };
+            match send(&file, request) {
+                Ok(Some(written)) if fits => lease = written,
+                response => assert_eq!((response, fits), (Err(TOO_LARGE), false)),
+            }
+            assert_eq!(file.read().expect("a valid file"), Some(lease.clone()));
+        }
     }
 
     #[test]
