@@ -205,6 +205,23 @@ fn parent_exit_terminates_all_executors() {
 }
 
 #[test]
+fn sigterm_leaves_the_executors_of_a_supervised_driver() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let dir = dir.path();
+    fs::write(dir.join("fleet.yaml"), FLEET).expect("written");
+    let mut command = run(dir, &[]);
+    command.env("EVENKEEL_SUPERVISED", "1");
+    let mut driver = command.spawn().expect("the process starts");
+    let all = processes(dir, &["1-1", "1-2", "1-3"]);
+    kill_process(Pid::from_child(&driver), Signal::TERM).expect("the test owns the process");
+    driver.wait().expect("the process exits");
+    assert!(all.iter().all(is_alive));
+    let successor = run(dir, &["--until-converged"]).spawn();
+    wait_for_success(successor.expect("the process starts"));
+    assert!(!dir.join("2-1").exists(), "all executors were adopted");
+}
+
+#[test]
 fn process_gets_its_groups_directory_and_environment() {
     let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();

@@ -71,6 +71,7 @@ impl Socket {
         // stale socket. Some file systems do not support locks.
         let dir_lock = File::open(dir)?;
         let _ = dir_lock.lock();
+        remove_stale(dir, 2 * MAX_AGE);
         let previous_number = previous.map(|socket| socket.number);
         for number in previous_number.into_iter().chain(1..=MAX_RUNS) {
             let name = file_name(fleet, number);
@@ -114,6 +115,24 @@ impl Drop for Socket {
     fn drop(&mut self) {
         if self.is_present() {
             let _ = fs::remove_file(&self.path);
+        }
+    }
+}
+
+/// Removes the sockets that killed runs have left in `dir` at least `min_age` ago. Fleets with
+/// generated names never reuse them.
+fn remove_stale(dir: &Path, min_age: Duration) {
+    for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
+        let (path, modified) = (
+            entry.path(),
+            entry.metadata().and_then(|file| file.modified()),
+        );
+        let is_old = modified.is_ok_and(|time| time.elapsed().is_ok_and(|age| age >= min_age));
+        let is_socket = path
+            .extension()
+            .is_some_and(|extension| extension == "sock");
+        if is_old && is_socket && !is_listening(&path).unwrap_or(true) {
+            let _ = fs::remove_file(path);
         }
     }
 }
@@ -279,6 +298,18 @@ pub fn is_listening(path: &Path) -> io::Result<bool> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_old_sockets_without_a_listener_are_removed() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let (live, stale) = (dir.path().join("a.sock"), dir.path().join("b.sock"));
+        let _listener = UnixListener::bind(&live).expect("a socket");
+        fs::write(&stale, "").expect("a file");
+        remove_stale(dir.path(), MAX_AGE);
+        assert!(stale.exists());
+        remove_stale(dir.path(), Duration::ZERO);
+        assert!(live.exists() && !stale.exists());
+    }
 
     fn socket(dir: &Path, all_dirs: &[PathBuf], previous: Option<&Socket>) -> Socket {
         Socket::bind_in(dir, "demo", all_dirs, previous).expect("a socket")

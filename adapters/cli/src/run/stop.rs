@@ -3,6 +3,7 @@
 
 use crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
 use std::{
+    env,
     fs::{self, File},
     io::{self, IsTerminal},
     os::{fd::AsFd, unix::fs::FileTypeExt},
@@ -20,6 +21,10 @@ use tokio::{
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// A SIGHUP within this time of losing the terminal counts as a hangup, not as a reload request.
 const HANGUP_WINDOW: Duration = Duration::from_secs(3);
+
+/// The environment variable with which a parent process announces that it restarts this one. SIGINT
+/// and SIGTERM then end the process immediately, and the executors keep running.
+const SUPERVISED: &str = "EVENKEEL_SUPERVISED";
 
 /// The reason for a stop request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,11 +75,11 @@ pub fn on_signals(stop: UnboundedSender<Stop>, reload: Sender<()>) -> io::Result
         last_seen: is_attached.then(Instant::now),
         last_sighup: None,
     };
-    let interrupt = signal(SignalKind::interrupt())?;
-    let terminate = signal(SignalKind::terminate())?;
     let mut hangup = signal(SignalKind::hangup())?;
-    for received in [interrupt, terminate] {
-        tokio::spawn(forward(received, stop.clone()));
+    if env::var_os(SUPERVISED).is_none_or(|value| value != "1") {
+        for kind in [SignalKind::interrupt(), SignalKind::terminate()] {
+            tokio::spawn(forward(signal(kind)?, stop.clone()));
+        }
     }
     tokio::spawn(async move {
         loop {
