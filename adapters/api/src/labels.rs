@@ -14,6 +14,9 @@ pub const FINISHED: &str = "evenkeel.dev/finished";
 pub const MANAGED_BY: (&str, &str) = ("app.kubernetes.io/managed-by", "evenkeel");
 /// Kueue's label for the queue that a pod is submitted to.
 pub const QUEUE: &str = "kueue.x-k8s.io/queue-name";
+/// The annotation that, if `true`, lets a queued pod name its owner as its controller. Kueue then
+/// admits the pod as part of the owner's workload (LIVE-3).
+pub const QUEUED_WITH_OWNER: &str = "evenkeel.dev/queued-with-owner";
 /// The annotation that names the main container. It is kubectl's own, so `kubectl logs` uses the
 /// same container.
 pub const MAIN_CONTAINER: &str = "kubectl.kubernetes.io/default-container";
@@ -56,4 +59,26 @@ pub fn template_value(hash: u64) -> String {
 #[must_use]
 pub fn template_hash(value: &str) -> Option<u64> {
     u64::from_str_radix(value, 16).ok()
+}
+
+/// Returns whether the object with this metadata waits in a Kueue queue independently of its owner.
+#[doc(hidden)]
+#[must_use]
+pub fn is_queued_separately(metadata: &serde_json::Value) -> bool {
+    !metadata["labels"][QUEUE].is_null() && metadata["annotations"][QUEUED_WITH_OWNER] != "true"
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn annotation_queues_a_pod_with_its_owner() {
+        let mut metadata = serde_json::json!({});
+        assert!(!is_queued_separately(&metadata));
+        metadata["labels"][QUEUE] = "team".into();
+        assert!(is_queued_separately(&metadata));
+        metadata["annotations"][QUEUED_WITH_OWNER] = "true".into();
+        assert!(!is_queued_separately(&metadata));
+    }
 }

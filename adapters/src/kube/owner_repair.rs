@@ -34,7 +34,7 @@ fn needs_owner(object: &Value, owner: &OwnerReference) -> bool {
 /// Builds a strategic merge patch that sets the owner reference that a new object would have. Owner
 /// references are merged by UID.
 fn owner_patch(object: &Value, owner: &OwnerReference) -> Value {
-    let is_queued = !object["metadata"]["labels"][labels::QUEUE].is_null();
+    let is_queued = labels::is_queued_separately(&object["metadata"]);
     let mut reference = json!(owner);
     reference["controller"] = (owner.may_be_controller() && !is_queued).into();
     reference["blockOwnerDeletion"] = false.into();

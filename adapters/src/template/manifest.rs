@@ -23,11 +23,10 @@ pub struct Place {
 impl Place {
     /// Sets the owner reference in an object's metadata. A pod in a Kueue queue must not name the
     /// owner as its controller: Kueue would treat it as part of that controller's admitted
-    /// workload, and let it bypass the queue and its quota.
+    /// workload, and let it bypass the queue and its quota, unless the template asks for that.
     pub(super) fn set_owner(&self, metadata: &mut Value) {
         if let Some(owner) = &self.owner {
-            let labels = metadata.get("labels");
-            let is_queued = labels.is_some_and(|labels| labels.get(labels::QUEUE).is_some());
+            let is_queued = labels::is_queued_separately(metadata);
             metadata["ownerReferences"] = json!([{
                 "apiVersion": owner.api_version,
                 "kind": owner.kind,

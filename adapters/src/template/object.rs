@@ -1,7 +1,7 @@
 //! Extracts the pod template from a Kubernetes object, such as a pod or a workload that creates
 //! pods.
 
-use crate::api::labels::MAIN_CONTAINER_OVERRIDE;
+use crate::api::labels::{MAIN_CONTAINER_OVERRIDE, QUEUED_WITH_OWNER};
 use serde_json::{Map, Value, json};
 
 /// The workload kinds, each with the JSON pointer to its pod template.
@@ -107,7 +107,8 @@ fn clean_metadata(metadata: &mut Map<String, Value>, has_controller_labels: bool
                 CONTROLLER_LABELS.contains(&&**key) || key.starts_with("batch.kubernetes.io/");
             !(has_controller_labels && is_controller_label
                 || DROPPED_KEYS.contains(&&**key)
-                || key.starts_with("evenkeel.dev/") && key != MAIN_CONTAINER_OVERRIDE)
+                || key.starts_with("evenkeel.dev/")
+                    && ![MAIN_CONTAINER_OVERRIDE, QUEUED_WITH_OWNER].contains(&&**key))
         });
     }
 }
