@@ -13,9 +13,10 @@ allocator_tests() {
   local up=$PWD/tests/node/up.sh
   (
     cd adapters/spark/tests &&
-      python3 -m unittest -v test_allocator.Links test_allocator.Simulated test_same_pods &&
+      python3 -m unittest -v test_allocator.Links test_allocator.Simulated test_child_process test_same_pods &&
       "$up" python3 -m unittest -v test_allocator.RealExecutors &&
       "$up" python3 -m unittest -v test_cluster_mode.Short &&
+      "$up" python3 -m unittest -v test_cluster_mode.Decommissioning &&
       env -u EVENKEEL_BIN EVENKEEL_JAR="$2" "$up" python3 -m unittest -v test_cluster_mode.Long
   )
 }

@@ -92,7 +92,8 @@ def request(sc, path, data=None):
 
 def fleet_file(sc):
     """Returns the fleet file that the plugin wrote when it last started Evenkeel."""
-    return json.loads(Path(sc.getConf().get("spark.evenkeel.token.file")).with_name("fleet.json").read_text())
+    args = Path(f"/proc/{wait_until(lambda: evenkeel_pid(sc))}/cmdline").read_text().split("\0")
+    return json.loads(Path(args[args.index("run") + 1]).read_text())
 
 
 def executor_pid(sc, executor_id):

@@ -2,6 +2,9 @@
 
 Requires SPARK_HOME. The `Long` class also requires Helm, a jar that carries the binary, and KUBEFLOW, the output directory of
 kubeflow/build.sh. If DRIVER_LOGS is set, the drivers' logs are saved in that directory.
+
+`Decommissioning` uses Spark's own preStop script if DECOM_SCRIPT names it, or if SPARK_HOME is a full distribution. Otherwise it
+uses pre_stop.sh.
 """
 
 import json
@@ -20,6 +23,7 @@ from cluster_mode import (
     CLIENT_TIMEOUTS,
     CLUSTER,
     HERE,
+    HOME,
     IMAGE,
     JAR,
     JVM_JOB,
@@ -107,6 +111,65 @@ class Short(Case):
             self.replace_executors(app)
             self.finish(app)
             self.check_cleanup(app)
+
+
+class Decommissioning(Case):
+    @classmethod
+    def setUpClass(cls):
+        distributed = HOME / "kubernetes/dockerfiles/spark/decom.sh"
+        script = os.environ.get("DECOM_SCRIPT") or (distributed if distributed.exists() else HERE / "pre_stop.sh")
+        print(f"preStop script: {script}")
+        with tempfile.TemporaryDirectory() as root:
+            files = {"opt/decom.sh": script}
+            # Spark's script uses options that busybox lacks.
+            for program in map(shutil.which, ("ps", "tail")):
+                files[f"usr/local/bin/{Path(program).name}"] = program
+                files |= {library: f"/{library}" for library in re.findall(r"/(\S+) \(0x", run("ldd", program))}
+            for target, source in files.items():
+                Path(root, target).parent.mkdir(parents=True, exist_ok=True)
+                Path(shutil.copy(source, Path(root, target))).chmod(0o755)
+            build_image(Path(root), jvm_jobs=False)
+
+    def test_evicted_and_deleted_executors_finish_their_tasks_and_migrate_their_data(self):
+        with Application("decommissioning") as app:
+            app.grant(KUBEFLOW_RULES)
+            settings = {
+                "authenticate": "true",
+                "task.maxFailures": 1,
+                "decommission.enabled": "true",
+                "storage.decommission.enabled": "true",
+                "storage.decommission.replicationReattemptInterval": "1s",
+                "kubernetes.executor.podTemplateFile": write_template(app, {"terminationGracePeriodSeconds": 2 * TIMEOUT}),
+            }
+            app.submit(["local:///opt/jobs/migrated.py"], {**WITH_EVENKEEL, **settings})
+            evicted, deleted = app.wait_for_tasks()
+            logs = [self.follow_log(app, pod) for pod in (evicted, deleted)]
+
+            app.evict(evicted)
+            app.wait_until("the evicted executor has the signal", lambda: "SIGNAL PWR" in logs[0].read_text())
+            # An executor gives up its shuffle data if it has no peer.
+            app.wait_until("a replacement has registered", lambda: "BlockManagerId(3, " in app.kubectl("logs", app.driver))
+            app.kubectl("delete", "pod", deleted["metadata"]["name"], "--wait=false")
+            app.wait_until("the deleted executor has the signal", lambda: "SIGNAL PWR" in logs[1].read_text())
+            app.gate.open()
+
+            phase, log = app.wait_for_exit()
+            self.assertEqual(phase, "Succeeded")
+            for line in ("Evenkeel manages the executor pods", "tasks finished on executors ['1', '2']", "the data was migrated"):
+                self.assertTrue(line in log, f"the driver did not log: {line}")
+            for executor_log in logs:
+                self.assertRegex(executor_log.read_text(), "authentication enabled")
+                self.assertRegex(executor_log.read_text(), "Finished decommissioning")
+            self.check_cleanup(app)
+
+    def follow_log(self, app, pod):
+        """Copies the pod's log into a file that outlives the pod, and returns its path."""
+        path = CLUSTER / f"{pod['metadata']['name']}.log"
+        with path.open("w") as file:
+            process = subprocess.Popen(["kubectl", "-n", app.name, "logs", "--follow", pod["metadata"]["name"]], stdout=file)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return path
 
 
 class Long(Case):

@@ -48,9 +48,9 @@ def executors(marker):
 class Run:
     """An application that runs under spark-submit."""
 
-    def __init__(self, *program, master="spark+evenkeel://process", command=COMMAND, kubeconfig="", **settings):
+    def __init__(self, *program, master="spark+evenkeel://process", command=COMMAND, kubeconfig="", wrapper=(), **settings):
         self.marker = f"evenkeel-test-{uuid.uuid4()}"
-        args = [HOME / "bin/spark-submit", "--master", master, "--jars", JAR, "--driver-memory", "512m"]
+        args = [*wrapper, HOME / "bin/spark-submit", "--master", master, "--jars", JAR, "--driver-memory", "512m"]
         self.directory = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)  # executors of a killed driver keep writing
         self.disks = [Path(self.directory.name, disk) for disk in ("disk1", "disk2")]
         settings = {
@@ -180,8 +180,9 @@ class Short(Base):
 
     def test_pods_and_processes_are_configured_as_in_spark(self):
         secret = {"kubernetes.executor.secretKeyRef._SPARK_AUTH_SECRET": "name:key"}
-        out, _ = self.assert_succeeds(Run(HERE / "pods.py", master="spark+evenkeel://kube", command=HERE / "simulated.sh", **secret))
+        out, log = self.assert_succeeds(Run(HERE / "pods.py", master="spark+evenkeel://kube", command=HERE / "simulated.sh", **secret))
         self.assertEqual(len(out.splitlines()), 4, out)
+        self.assertEqual(log.count("spark+evenkeel://kube keeps working but gets no new features"), 1, log)
 
     def test_jobs_wait_for_an_unavailable_webhook(self):
         out, _ = self.assert_succeeds(Run(HERE / "webhook.py", master="spark+evenkeel://kube", kubeconfig="kubeconfig"))

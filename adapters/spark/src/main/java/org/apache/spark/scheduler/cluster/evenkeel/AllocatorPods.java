@@ -2,7 +2,6 @@ package org.apache.spark.scheduler.cluster.evenkeel;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.apache.spark.SparkConf;
@@ -25,18 +24,16 @@ final class AllocatorPods implements ExecutorProvider {
   private final SparkConf conf;
   private final PodTemplate.Builder templates;
   private final PodTemplate defaultTemplate;
-  private final Path dir;
   private final Map<String, String> credentials;
 
   /** {@code credentials} are the environment variables that point Evenkeel to its kubeconfig. */
-  AllocatorPods(SparkConf conf, PodTemplate.Builder templates, Path dir, Map<String, String> credentials) throws SparkException, IOException {
+  AllocatorPods(SparkConf conf, PodTemplate.Builder templates, Map<String, String> credentials) throws SparkException, IOException {
     if (conf.contains(ALLOCATION + "maximum")) {
       throw new SparkException(ALLOCATION + "maximum is set");
     }
     this.conf = conf;
     this.templates = templates;
     this.defaultTemplate = templates.build(ResourceProfile$.MODULE$.getOrCreateDefaultProfile(conf));
-    this.dir = dir;
     this.credentials = credentials;
   }
 
@@ -54,6 +51,18 @@ final class AllocatorPods implements ExecutorProvider {
     return credentials;
   }
 
+  /** The roles that Spark's operators create don't allow Leases. */
+  @Override
+  public boolean usesLeaseFile() {
+    return true;
+  }
+
+  /** Spark's allocator replaces deleted pods for as long as the application runs. */
+  @Override
+  public boolean restartsAfterShutdown() {
+    return true;
+  }
+
   @Override
   public ObjectNode fleetSettings() {
     ObjectNode file = Fleet.JSON.createObjectNode()
@@ -61,8 +70,7 @@ final class AllocatorPods implements ExecutorProvider {
         .put("shutdown", keepsPods(conf) ? "leave" : "delete");
     String startTimeout = Math.max(MIN_START_TIMEOUT_MS, conf.getTimeAsMs(ALLOCATION + "executor.timeout", "0")) + "ms";
     ObjectNode config = file.putObject("config")
-        // The roles that Spark's operators create allow neither Leases nor Events.
-        .put("lease_file", dir.resolve("lease.json").toString())
+        // The roles that Spark's operators create don't allow Events.
         .put("events", "off")
         .put("pod_name_prefix", defaultTemplate.namePrefix())
         .put("strict_fields", false)
@@ -96,6 +104,12 @@ final class AllocatorPods implements ExecutorProvider {
     return group(templates.build(profile));
   }
 
+  /** Spark's allocator retries when a feature step or the download of the pod template fails. */
+  @Override
+  public boolean canRetry(Exception error) {
+    return true;
+  }
+
   /** Returns the default profile's group, from the template that has already been built. */
   ObjectNode defaultGroup() {
     return group(defaultTemplate);
@@ -107,6 +121,10 @@ final class AllocatorPods implements ExecutorProvider {
     group.putObject("roll").put("on_change", false);
     putLimit(group, ALLOCATION + "maxPendingPodsPerRp");
     group.set("template", template.toJson());
+    // As in Spark, the driver's pod is the controller, so that Kueue admits the executors of an admitted driver.
+    if (group.at("/template/metadata/labels").has("kueue.x-k8s.io/queue-name")) {
+      group.withObject("/template/metadata/annotations").put("evenkeel.dev/queued-with-owner", "true");
+    }
     ObjectNode claims = template.claims();
     if (claims != null) {
       boolean reuse = driverPodName() != null && conf.getBoolean("spark.kubernetes.driver.ownPersistentVolumeClaim", true)

@@ -7,11 +7,9 @@ import java.lang.ProcessBuilder.Redirect;
 import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.apache.spark.SparkConf;
-import org.apache.spark.SparkEnv;
 import org.apache.spark.SparkException;
 import org.apache.spark.util.ShutdownHookManager;
 
@@ -21,10 +19,15 @@ final class Binary {
   /** The directory in the jar for each value of {@code os.arch}. */
   private static final Map<String, String> PLATFORMS = Map.of("amd64", "linux-amd64", "aarch64", "linux-arm64");
 
+  private static final int VERSION_TIMEOUT_SECONDS = 20;
+
+  /** The copy of the packed binary, which all fleets of this JVM share, or null. */
+  private static Path unpacked;
+
   private Binary() {}
 
   /** Returns the configured binary, else the one that is packed in a jar, else the first one on PATH. */
-  static String find(SparkConf conf) throws SparkException, InterruptedException {
+  static synchronized String find(SparkConf conf) throws SparkException, InterruptedException {
     if (conf.contains(SETTING)) {
       Path configured = Path.of(conf.get(SETTING));
       if (isExecutable(configured)) {
@@ -32,15 +35,16 @@ final class Binary {
       }
       throw new SparkException(SETTING + ": " + configured + " is not an executable file");
     }
-    List<String> errors = new ArrayList<>();
+    String errors = "";
     URL packed = packed();
     if (packed != null) {
-      for (String dir : candidateDirs()) {
-        try {
-          return unpack(packed, Path.of(dir).toAbsolutePath()).toString();
-        } catch (IOException e) {
-          errors.add(e.toString());
+      try {
+        if (unpacked == null || !isExecutable(unpacked)) {
+          unpacked = LocalDirs.first(LocalDirs.onDisk(), dir -> unpack(packed, dir));
         }
+        return unpacked.toString();
+      } catch (IOException e) {
+        errors = e.getMessage();
       }
     }
     for (String pathEntry : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator)) {
@@ -51,7 +55,7 @@ final class Binary {
     }
     String problem = packed == null
         ? "Cannot find the evenkeel binary on PATH or in a jar: build the jar with adapters/spark/build.sh, install the binary"
-        : "Cannot run the jar's evenkeel binary (" + String.join("; ", errors)
+        : "Cannot run the jar's evenkeel binary (" + errors
             + "): add a writable directory that is not mounted noexec to spark.local.dir, or install the binary";
     throw new SparkException(problem + ", or specify its location with --conf " + SETTING + "=/path/to/evenkeel");
   }
@@ -66,16 +70,6 @@ final class Binary {
     return Binary.class.getResource("/dev/evenkeel/bin/" + platform + "/evenkeel");
   }
 
-  /** Returns the directories to unpack into, in order of preference. Any of them may be read-only or mounted noexec. */
-  private static List<String> candidateDirs() {
-    List<String> dirs = new ArrayList<>();
-    for (File blockDir : SparkEnv.get().blockManager().diskBlockManager().localDirs()) {
-      dirs.add(blockDir.getParent());
-    }
-    dirs.addAll(List.of("", System.getProperty("java.io.tmpdir"), "/tmp"));
-    return dirs;
-  }
-
   /** Copies the binary into a new private directory under {@code parent}, and checks that it runs there. */
   private static Path unpack(URL packed, Path parent) throws IOException, InterruptedException {
     Path dir = Files.createTempDirectory(parent, "evenkeel-bin");
@@ -86,14 +80,18 @@ final class Binary {
       if (!file.toFile().setExecutable(true)) {
         throw new IOException("Cannot make " + file + " executable");
       }
-      int status = new ProcessBuilder(file.toString(), "--version")
-          .redirectOutput(Redirect.DISCARD).redirectError(Redirect.DISCARD).start().waitFor();
-      if (status != 0) {
-        throw new IOException(file + " --version exited with status " + status);
+      Process process = new ProcessBuilder(file.toString(), "--version").redirectOutput(Redirect.DISCARD).redirectError(Redirect.DISCARD).start();
+      if (!process.waitFor(VERSION_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+        process.destroyForcibly();
+        throw new IOException(file + " --version timed out");
+      }
+      if (process.exitValue() != 0) {
+        throw new IOException(file + " --version exited with status " + process.exitValue());
       }
       return file;
     } catch (IOException e) {
       Files.deleteIfExists(file);
+      Files.deleteIfExists(dir);
       throw e;
     }
   }

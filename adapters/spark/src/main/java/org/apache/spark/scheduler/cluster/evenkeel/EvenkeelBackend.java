@@ -70,7 +70,7 @@ final class EvenkeelBackend extends CoarseGrainedSchedulerBackend {
       String binary = Binary.find(conf());
       provider = createProvider(new Launch(sc, application), dir, binary);
       enableStageLevelScheduling();
-      manager = new FleetManager(conf(), application, provider, dir, binary);
+      manager = new FleetManager(conf(), application, provider);
       manager.start(provider.group(sc.resourceProfileManager().defaultResourceProfile()));
     } catch (SparkException | IOException | InterruptedException e) {
       throw sneakyThrow(e);
@@ -248,7 +248,7 @@ final class EvenkeelBackend extends CoarseGrainedSchedulerBackend {
       return;
     }
     if (manager != null) {
-      manager.beginShutdown("delete");
+      manager.beginShutdown();
     }
     try {
       super.stop();

@@ -3,6 +3,7 @@ package org.apache.spark.scheduler.cluster.evenkeel;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.spark.SparkException;
@@ -16,6 +17,21 @@ interface ExecutorProvider {
   /** Returns additional environment variables for {@code evenkeel run}. */
   default Map<String, String> environment() {
     return Map.of();
+  }
+
+  /** Returns how long {@code evenkeel run} may take to start before it counts as hung. */
+  default Duration startTimeout() {
+    return Duration.ofSeconds(20);
+  }
+
+  /** Returns whether the lease is kept in a {@link LeaseFile}. */
+  default boolean usesLeaseFile() {
+    return false;
+  }
+
+  /** Returns whether the fleet starts again after another client has shut it down. Otherwise jobs fail. */
+  default boolean restartsAfterShutdown() {
+    return false;
   }
 
   /** Returns the fleet file. The caller replaces its groups. */
@@ -37,6 +53,11 @@ interface ExecutorProvider {
   /** Returns the hard limit on the number of executors of this profile. */
   default int maxExecutors(ResourceProfile profile) {
     return Integer.MAX_VALUE;
+  }
+
+  /** Returns whether {@link #group} should be called again after this error. Otherwise the profile's jobs fail. */
+  default boolean canRetry(Exception error) {
+    return false;
   }
 
   /** Returns the fleet file's group for the executors of this profile, without a target. */

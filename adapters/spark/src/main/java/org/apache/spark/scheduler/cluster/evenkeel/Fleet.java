@@ -2,38 +2,35 @@ package org.apache.spark.scheduler.cluster.evenkeel;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.BufferedReader;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.io.OutputStream;
 import java.math.BigInteger;
 import java.net.HttpURLConnection;
-import java.net.Proxy;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import java.util.Set;
 import java.util.stream.Stream;
+import org.apache.spark.SparkConf;
 import org.apache.spark.SparkException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs {@code evenkeel run} as a child process, restarts it if it dies, and calls its control API. */
+/**
+ * Keeps {@code evenkeel run} running as a child process, and calls its control API. A process that exits or hangs is
+ * replaced, however many attempts that takes, and its successor adopts the executors.
+ */
 final class Fleet {
   /** Callbacks from the fleet to the Spark driver. */
   interface Driver {
     /** Returns the fleet file for the current desired state. */
-    JsonNode fleetFile() throws SparkException, IOException;
+    ObjectNode fleetFile() throws SparkException, IOException;
 
     /** Called when the control API is listening. */
     void onListening(String url, Path token);
@@ -41,10 +38,10 @@ final class Fleet {
     /** Called for each notice from the fleet. */
     void onNotice(JsonNode notice);
 
-    /** Called after the process has been restarted and has adopted the executors. */
+    /** Called after the process has been restarted. */
     void onRestarted();
 
-    /** Called when the process has exited and will not be restarted. */
+    /** Called when another client has shut down the fleet, and the process will not be restarted. */
     void onTerminated(String reason);
   }
 
@@ -61,122 +58,204 @@ final class Fleet {
 
   static final ObjectMapper JSON = new ObjectMapper();
   private static final Logger LOG = LoggerFactory.getLogger(Fleet.class);
-  /** The process is not restarted once it has been started this many times within a minute. */
-  private static final int MAX_STARTS_PER_MINUTE = 5;
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+  /** A process is replaced after this many consecutive checks without a response. Each waits for one interval. */
+  private static final int MAX_UNANSWERED_CHECKS = 5;
+  /** A process is replaced after this many checks without a renewal of its lease file, which is due every 5 s. */
+  private static final int MAX_UNRENEWED_CHECKS = 15;
+  /** The time limits are multiplied by at most this factor. */
+  private static final int MAX_TIMEOUT_FACTOR = 8;
+  /** A process that has run this long resets the restart delay and the time limits. */
+  private static final Duration STABLE_AFTER = Duration.ofMinutes(2);
+  private static final Duration START_RETRY_INTERVAL = Duration.ofSeconds(2);
+  /** Each restart skips executor ids, so a process that keeps crashing is restarted less often. */
+  private static final Duration MAX_RESTART_DELAY = Duration.ofSeconds(30);
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration UPDATE_TIMEOUT = Duration.ofSeconds(30);
+  /** The classes of executors whose pods need no delete request, or have had one. */
+  private static final Set<String> ENDING_CLASSES = Set.of("terminating", "failed", "succeeded");
+  /** The diagnostics that {@link GroupMonitor} logs in Spark's terms. */
+  private static final Set<String> MONITORED_DIAGNOSTICS = Set.of("executors_pending", "node_excluded");
 
   private final Driver driver;
-  private final Path file;
-  private final List<String> command = new ArrayList<>();
-  private final Map<String, String> environment;
+  private final SparkConf conf;
+  private final ExecutorProvider provider;
+  /** Null if the provider has another place for the lease. */
+  private final LeaseFile lease;
   private final String token;
-  private final Deque<Long> starts = new ArrayDeque<>();
-  private volatile Process process;
-  private volatile String url;
+  private final PrivateFile tokenFile;
+  private PrivateFile fleetFile;
+  private Thread supervisor;
+  /** The current process, which may be starting or may have exited. */
+  private volatile ChildProcess child;
+  private volatile boolean isResponsive;
+  /** Whether the driver has requested a shutdown. */
   private volatile boolean stopping;
-  /** The reason that Evenkeel reported for a shutdown that this driver did not request, or null. */
-  private volatile String stopReason;
+  /** Whether no further process will be started. */
+  private volatile boolean ended;
+  /** Grows whenever a process is replaced for being slow, so that a starved machine still makes progress. */
+  private int timeoutFactor = 1;
   private volatile String lastDiagnostic = "";
 
-  /** Stores the fleet file and the token in {@code dir}, which must be private to the user. */
-  Fleet(Driver driver, Path dir, String binary, List<String> options, Map<String, String> environment) throws IOException {
+  Fleet(Driver driver, SparkConf conf, ExecutorProvider provider) throws IOException, InterruptedException {
     this.driver = driver;
-    this.environment = environment;
+    this.conf = conf;
+    this.provider = provider;
+    this.lease = provider.usesLeaseFile() ? new LeaseFile() : null;
     byte[] random = new byte[32];
     new SecureRandom().nextBytes(random);
     token = String.format("%064x", new BigInteger(1, random));
-    Path tokenFile = dir.resolve("token");
-    file = dir.resolve("fleet.json");
-    for (Path privateFile : List.of(tokenFile, file)) {
-      Files.createFile(privateFile, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    tokenFile = PrivateFile.create(token.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Starts the process and returns once it runs the fleet. Throws with the reason if it fails or hangs. */
+  void start() throws SparkException, InterruptedException {
+    launch();
+    supervisor = ChildProcess.startDaemon("supervisor", this::supervise);
+  }
+
+  private void launch() throws SparkException, InterruptedException {
+    try {
+      String binary = Binary.find(conf);
+      ObjectNode file = driver.fleetFile();
+      if (lease != null) {
+        file.withObject("/config").put("lease_file", lease.prepare().toString());
+      }
+      spawn(binary, file);
+    } catch (IOException e) {
+      throw new SparkException("Evenkeel could not start: " + e.getMessage(), e);
     }
-    Files.writeString(tokenFile, token);
-    // Use a separate session, so that Ctrl-C in the Spark shell cancels only the job and does not stop the fleet.
+    Duration timeout = provider.startTimeout().multipliedBy(timeoutFactor);
+    if (!child.awaitStart(timeout)) {
+      killSlowProcess();
+      throw new SparkException("Evenkeel could not start within " + timeout.toSeconds() + " s");
+    }
+    isResponsive = true;
+    driver.onListening(child.url(), tokenFile.path);
+  }
+
+  private synchronized void spawn(String binary, ObjectNode file) throws IOException, InterruptedException {
+    if (ended) {
+      throw new IOException("The fleet has stopped");
+    }
+    PrivateFile previous = fleetFile;
+    fleetFile = PrivateFile.create(JSON.writeValueAsBytes(file));
+    if (previous != null) {
+      previous.close();
+    }
+    List<String> command = new ArrayList<>();
+    // Use a separate session, so that Ctrl-C in the Spark shell cancels only the job.
     if (Stream.of("/usr/bin/setsid", "/bin/setsid").anyMatch(path -> Files.isExecutable(Path.of(path)))) {
       command.add("setsid");
     }
-    command.addAll(List.of(binary, "run", file.toString(), "--listen", "127.0.0.1:0", "--token-file", tokenFile.toString(),
-        "--format", "json", "--with-parent"));
-    command.addAll(options);
+    command.addAll(List.of(binary, "run", fleetFile.path.toString(), "--listen", "127.0.0.1:0",
+        "--token-file", tokenFile.path.toString(), "--format", "json", "--with-parent"));
+    command.addAll(provider.options());
+    Map<String, String> environment = new HashMap<>(provider.environment());
+    environment.put("EVENKEEL_SUPERVISED", "1"); // SIGTERM ends only the process, not its executors.
+    child = new ChildProcess(command, environment, token, this::onDiagnostic);
   }
 
-  /**
-   * Starts the process and returns once it runs the fleet. Throws with the process's error output if it fails to start.
-   */
-  synchronized void start() throws SparkException {
-    starts.add(System.nanoTime());
-    try {
-      JSON.writeValue(file.toFile(), driver.fleetFile());
-      ProcessBuilder builder = new ProcessBuilder(command);
-      builder.environment().putAll(environment);
-      Process process = builder.start();
-      this.process = process;
-      Deque<String> stderrTail = new ArrayDeque<>();
-      Thread stderrReader = startDaemon("errors", () -> forwardStderr(reader(process.getErrorStream()), stderrTail));
-      BufferedReader lines = reader(process.getInputStream());
-      String first = lines.readLine();
-      if (first == null) {
-        int status = process.waitFor();
-        stderrReader.join(1000);
-        synchronized (stderrTail) {
-          throw new SparkException("Evenkeel could not start (exit status " + status + "): " + String.join("\n", stderrTail));
-        }
+  private void supervise() throws InterruptedException {
+    int earlyExits = 0;
+    while (true) {
+      long startedAt = System.nanoTime();
+      Thread notices = child.streamNotices(this::onNotice);
+      String problem = watch();
+      isResponsive = false;
+      notices.join(1000); // Handle this process's last notices before its successor's.
+      String shutdownReason = child.shutdownReason();
+      if (ended || (stopping && problem == null && shutdownReason != null)) {
+        return;
       }
-      url = JSON.readTree(first).path("url").asText();
-      Thread stdoutReader = startDaemon("lines", () -> readStdout(lines));
-      String apiUrl = url;
-      startDaemon("notices", () -> streamNotices(process, apiUrl));
-      process.onExit().thenRunAsync(() -> onProcessExit(stdoutReader));
-      driver.onListening(url, file.resolveSibling("token"));
-    } catch (IOException e) {
-      throw new SparkException("Evenkeel could not start: " + e.getMessage(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new SparkException("Interrupted while starting Evenkeel", e);
-    }
-  }
-
-  /** Restarts the process if appropriate. First waits for {@code stdoutReader} to consume the final output. */
-  private void onProcessExit(Thread stdoutReader) {
-    try {
-      stdoutReader.join(1000);
-      synchronized (this) {
-        if (stopping) {
-          return;
-        }
-        if (stopReason != null) {
-          throw new SparkException("The fleet was shut down (" + stopReason + ")");
-        }
-        LOG.warn("Evenkeel exited with status {}; restarting it while the executors keep running", process.exitValue());
-        while (!starts.isEmpty() && System.nanoTime() - starts.peek() > TimeUnit.MINUTES.toNanos(1)) {
-          starts.remove();
-        }
-        if (starts.size() >= MAX_STARTS_PER_MINUTE) {
-          throw new SparkException("Evenkeel exited " + MAX_STARTS_PER_MINUTE + " times within a minute");
-        }
-        start();
+      if (!stopping && shutdownReason != null && !provider.restartsAfterShutdown()) {
+        ended = true;
+        driver.onTerminated("The fleet was shut down (" + shutdownReason + ")");
+        return;
+      }
+      LOG.warn("Evenkeel {}; restarting it while the executors keep running", problem == null ? "exited with status " + child.exitStatus() : problem);
+      if (System.nanoTime() - startedAt > STABLE_AFTER.toNanos()) {
+        earlyExits = 0;
+        timeoutFactor = 1;
+      }
+      if (++earlyExits > 3 && !stopping) {
+        Thread.sleep(Math.min(MAX_RESTART_DELAY.toMillis(), 10L << Math.min(earlyExits, 20)));
+      }
+      if (!restart()) {
+        ended = true;
+        return;
       }
       driver.onRestarted();
-    } catch (SparkException | RuntimeException e) {
-      driver.onTerminated(e.getMessage());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 
-  private void readStdout(BufferedReader lines) throws IOException {
-    for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-      if (line.contains("\"type\":\"stopping\"")) {
-        JsonNode json = JSON.readTree(line);
-        // A shutdown that leaves the executors running is followed by a restart, which adopts them.
-        if (!json.path("shutdown").asText().equals("leave")) {
-          stopReason = json.path("why").asText();
-        }
-      } else if (line.contains("\"type\":\"trouble\"")) {
-        String message = JSON.readTree(line).path("trouble").asText();
-        boolean isForbidden = message.contains("the pods failed: access is forbidden");
-        lastDiagnostic = isForbidden ? message + ". The driver's Role must allow list and watch on pods" : message;
-        LOG.warn("Evenkeel: {}", lastDiagnostic);
+  /** Returns null when the process has exited on its own, or else the reason why it had to be killed. */
+  private String watch() throws InterruptedException {
+    int unanswered = 0;
+    int unrenewed = 0;
+    do {
+      if (stopping && child.shutdownReason() == null) {
+        requestShutdown();
       }
+      isResponsive = responds();
+      unanswered = isResponsive ? 0 : unanswered + 1;
+      // A process that is shutting down renews its lease, but allocates nothing.
+      unrenewed = lease == null || (lease.backUp() && child.shutdownReason() == null) ? 0 : unrenewed + 1;
+      // Count checks instead of measuring time, which also passes while this JVM is paused.
+      boolean hangs = unanswered >= MAX_UNANSWERED_CHECKS * timeoutFactor;
+      if (hangs || unrenewed >= MAX_UNRENEWED_CHECKS * timeoutFactor) {
+        killSlowProcess();
+        return hangs ? "does not respond" : "has stopped renewing its lease file";
+      }
+    } while (!child.awaitExit(CHECK_INTERVAL));
+    return null;
+  }
+
+  /** The controller itself answers the readiness probe, so any response shows that it is running. */
+  private boolean responds() {
+    try {
+      child.send("GET", "/readyz", null, CHECK_INTERVAL);
+      return true;
+    } catch (IOException e) {
+      return e instanceof ApiException;
+    }
+  }
+
+  private void killSlowProcess() {
+    child.kill();
+    timeoutFactor = Math.min(MAX_TIMEOUT_FACTOR, 2 * timeoutFactor);
+  }
+
+  /** Starts processes until one runs. Returns false if the fleet is stopped first. */
+  private boolean restart() throws InterruptedException {
+    for (int attempts = 1; !ended; attempts++) {
+      try {
+        launch();
+        if (attempts > 1) {
+          LOG.info("Evenkeel runs again after {} attempts", attempts);
+        }
+        return true;
+      } catch (InterruptedException e) {
+        throw e;
+      } catch (Exception | LinkageError e) {
+        if (stopping) {
+          LOG.debug("Evenkeel could not restart for the shutdown", e);
+          break;
+        }
+        if (attempts % 30 == 1) {
+          LOG.warn("No executors are added or replaced until Evenkeel runs again; retrying. {}", e.getMessage());
+        }
+      }
+      Thread.sleep(START_RETRY_INTERVAL.toMillis());
+    }
+    return false;
+  }
+
+  private void onDiagnostic(JsonNode line) {
+    if (!MONITORED_DIAGNOSTICS.contains(line.path("diagnostic").asText())) {
+      boolean needsRole = line.path("error").asText().equals("forbidden") && Set.of("list", "watch").contains(line.path("operation").asText());
+      lastDiagnostic = line.path("trouble").asText() + (needsRole ? ". Check the driver's Role" : "");
+      LOG.warn("Evenkeel: {}", lastDiagnostic);
     }
   }
 
@@ -185,169 +264,129 @@ final class Fleet {
     return lastDiagnostic;
   }
 
-  private static void forwardStderr(BufferedReader lines, Deque<String> stderrTail) throws IOException {
-    for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-      synchronized (stderrTail) {
-        stderrTail.add(line);
-        if (stderrTail.size() > 20) {
-          stderrTail.remove();
-        }
-      }
-      if (line.startsWith("error")) {
-        LOG.error("{}", line);
-      } else {
-        LOG.info("{}", line);
-      }
-    }
-  }
-
-  private void streamNotices(Process process, String url) throws InterruptedException {
-    String lastEventId = "0";
-    while (process.isAlive() && !stopping) {
-      try (BufferedReader lines = openNotices(url, lastEventId)) {
-        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-          if (line.startsWith("id:")) {
-            lastEventId = line.substring(3).strip();
-          } else if (line.startsWith("data:")) {
-            onNotice(line.substring(5));
-          }
-        }
-      } catch (IOException e) {
-        LOG.debug("The notice stream was interrupted", e);
-      }
-      Thread.sleep(50);
-    }
-  }
-
   private void onNotice(String notice) {
     if (stopping) {
       return;
     }
     try {
       driver.onNotice(JSON.readTree(notice));
-    } catch (Exception e) { // Spark's Scala methods throw checked exceptions without declaring them.
+    } catch (Exception | LinkageError e) { // Spark's Scala methods throw checked exceptions without declaring them.
       LOG.warn("Failed to handle a notice: {}", notice, e);
     }
   }
 
-  private BufferedReader openNotices(String url, String lastEventId) throws IOException {
-    HttpURLConnection connection = connect(url + "/v1/notices");
-    connection.setRequestProperty("Last-Event-ID", lastEventId);
-    return reader(connection.getInputStream());
-  }
-
-  /** Uses HttpURLConnection because java.net.http takes much longer to load, which delays the first executor. */
-  private HttpURLConnection connect(String url) throws IOException {
-    HttpURLConnection connection = (HttpURLConnection) URI.create(url).toURL().openConnection(Proxy.NO_PROXY);
-    connection.setConnectTimeout(10_000);
-    connection.setRequestProperty("Authorization", "Bearer " + token);
-    connection.setRequestProperty("Accept", "*/*");
-    return connection;
-  }
-
-  private static BufferedReader reader(InputStream in) {
-    return new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8));
-  }
-
-  /** Calls the control API. Retries connection errors for up to a minute, to cover a restart of the process. */
+  /** Calls the control API once. Fails immediately while the process is restarting or does not respond. */
   JsonNode call(String method, String path, JsonNode body) throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
+    if (!isResponsive) {
+      throw new IOException("Evenkeel is not available");
+    }
+    return child.send(method, path, body, QUERY_TIMEOUT);
+  }
+
+  /** Calls the control API until a process has accepted or refused the request, or the fleet stops. */
+  JsonNode deliver(String method, String path, JsonNode body) throws IOException, InterruptedException {
     while (true) {
       try {
-        return send(method, path, body);
-      } catch (ApiException refused) {
-        throw refused;
+        return child.send(method, path, body, UPDATE_TIMEOUT);
       } catch (IOException e) {
-        if (stopping || stopReason != null || System.nanoTime() > deadline) {
+        int status = e instanceof ApiException ? ((ApiException) e).status : HttpURLConnection.HTTP_UNAVAILABLE;
+        if (isStopping() || (status != HttpURLConnection.HTTP_UNAVAILABLE && status != HttpURLConnection.HTTP_GONE)) {
           throw e;
         }
-        Thread.sleep(50);
       }
+      Thread.sleep(50);
     }
   }
 
-  private JsonNode send(String method, String path, JsonNode body) throws IOException {
-    HttpURLConnection connection = connect(url + path);
-    connection.setReadTimeout(30_000);
-    connection.setRequestMethod(method);
-    if (!method.equals("GET")) {
-      connection.setRequestProperty("Content-Type", "application/json");
-      connection.setDoOutput(true);
-      try (OutputStream out = connection.getOutputStream()) {
-        out.write(body == null ? new byte[0] : JSON.writeValueAsBytes(body));
-      }
-    }
-    int status = connection.getResponseCode();
-    try (InputStream in = status >= 400 ? connection.getErrorStream() : connection.getInputStream()) {
-      JsonNode json = in == null ? JSON.missingNode() : JSON.readTree(in.readAllBytes());
-      if (status >= 400) {
-        throw new ApiException(status, json.path("detail").asText("HTTP " + status));
-      }
-      return json;
-    }
+  boolean isStopping() {
+    return stopping || ended;
   }
 
-  /** Starts the shutdown. {@code executors} is {@code delete} or {@code leave}. */
-  void beginShutdown(String executors) {
-    if (url == null) {
-      return; // The process never started.
-    }
+  /** Starts to delete all executors. A process that dies or hangs meanwhile is restarted to complete that. */
+  void beginShutdown() {
     stopping = true;
+    requestShutdown();
+  }
+
+  private boolean requestShutdown() {
     try {
-      synchronized (this) {
-        if (!process.isAlive()) {
-          if (stopReason != null) {
-            return;
-          }
-          start(); // The process has just died; restart it so that its executors are deleted too.
+      if (isResponsive) {
+        child.send("POST", "/v1/fleet/shutdown", JSON.createObjectNode().put("executors", "delete"), CHECK_INTERVAL);
+        return true;
+      }
+    } catch (IOException e) {
+      LOG.debug("Failed to request the shutdown of the fleet", e);
+    }
+    return false;
+  }
+
+  /** Waits until the shutdown is complete. After the timeout, leaves the process to complete it on its own. */
+  void awaitExit(Duration timeout) {
+    try {
+      if (supervisor != null) {
+        supervisor.join(timeout.toMillis());
+        if (supervisor.isAlive()) {
+          LOG.warn("Evenkeel is still deleting executors after {} s and will continue in the background", timeout.toSeconds());
         }
       }
-      send("POST", "/v1/fleet/shutdown", JSON.createObjectNode().put("executors", executors));
-    } catch (IOException | SparkException | RuntimeException e) {
-      LOG.warn("Failed to request the shutdown of the fleet: {}", e.getMessage());
-    }
-  }
-
-  /** Waits until the process has exited, or until the timeout. Returns whether it has completed its shutdown. */
-  boolean awaitExit(Duration timeout) {
-    if (process == null) {
-      return true;
-    }
-    try {
-      if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-        LOG.warn("Evenkeel is still deleting executors after {} s and will continue in the background", timeout.toSeconds());
-      }
-      process.getOutputStream().close();
-    } catch (IOException e) {
-      LOG.debug("Evenkeel's standard input is already closed", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    return !process.isAlive() && process.exitValue() == 0;
+    stopSupervising();
+    if (child != null) {
+      child.detach();
+    }
+    deleteFiles();
   }
 
-  /** Kills the process without a shutdown, and does not restart it. */
-  synchronized void kill() {
+  /**
+   * Has the process delete all executors, and ends it without waiting for them to terminate. Returns whether the shutdown
+   * was completed; otherwise objects may remain.
+   */
+  boolean deleteExecutorsAndStop(Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    stopSupervising();
+    try {
+      boolean deleting = requestShutdown();
+      while (deleting && !child.awaitExit(Duration.ofMillis(100)) && System.nanoTime() < deadline) {
+        deleting = !ENDING_CLASSES.containsAll(child.send("GET", "/v1/executors", null, CHECK_INTERVAL).findValuesAsText("class"));
+      }
+    } catch (IOException e) {
+      LOG.debug("Failed to follow the shutdown of the fleet", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    kill();
+    return child.hasSucceeded();
+  }
+
+  /** Ends the process for good, and leaves the executors as they are. */
+  void kill() {
+    stopSupervising();
+    if (child != null) {
+      child.kill();
+    }
+    deleteFiles();
+  }
+
+  private synchronized void stopSupervising() {
     stopping = true;
-    if (process != null) {
-      process.destroyForcibly();
+    ended = true;
+    if (supervisor != null) {
+      supervisor.interrupt();
     }
   }
 
-  private interface IoTask {
-    void run() throws IOException, InterruptedException;
-  }
-
-  private static Thread startDaemon(String name, IoTask task) {
-    Thread thread = new Thread(() -> {
-      try {
-        task.run();
-      } catch (IOException | InterruptedException e) {
-        LOG.debug("Thread {} stopped", name, e);
-      }
-    }, "evenkeel-" + name);
-    thread.setDaemon(true);
-    thread.start();
-    return thread;
+  private synchronized void deleteFiles() {
+    tokenFile.close();
+    if (fleetFile != null) {
+      fleetFile.close();
+    }
+    if (lease != null) {
+      lease.close();
+    }
   }
 }

@@ -7,8 +7,11 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiConsumer;
@@ -36,6 +39,7 @@ final class FleetManager implements Fleet.Driver {
   private static final String TOKEN_SETTING = "spark.evenkeel.token.file";
   /** The highest failure limit that Evenkeel supports. */
   static final int MAX_FAILURE_LIMIT = 1 << 30;
+  private static final int MAX_TARGET = 1 << 30;
 
   final Groups groups = new Groups();
   final Timer timer = new Timer();
@@ -44,15 +48,21 @@ final class FleetManager implements Fleet.Driver {
   private final String name;
   private final ExecutorProvider provider;
   private final Fleet fleet;
+  /** The target that Evenkeel has last accepted for each group. Only tasks of {@link #requests} use this and the next two. */
+  private final Map<Group, Integer> sentTargets = new HashMap<>();
+  /** The groups whose definition is about to be built again. */
+  private final Set<Group> retrying = new HashSet<>();
+  /** The error that was last logged for each group whose definition cannot be built. */
+  private final Map<Group, String> buildErrors = new HashMap<>();
   /** Both are null until {@link #attach}. Before that all targets are 0, so there is nothing to report. */
   private volatile GroupMonitor monitor;
   private volatile ExecutorTracker executors;
 
-  FleetManager(SparkConf conf, String name, ExecutorProvider provider, Path dir, String binary) throws IOException {
+  FleetManager(SparkConf conf, String name, ExecutorProvider provider) throws IOException, InterruptedException {
     this.conf = conf;
     this.name = name;
     this.provider = provider;
-    this.fleet = new Fleet(this, dir, binary, provider.options(), provider.environment());
+    this.fleet = new Fleet(this, conf, provider);
     this.requests = new Requests(fleet);
   }
 
@@ -64,13 +74,13 @@ final class FleetManager implements Fleet.Driver {
     return (prefix.isEmpty() ? "spark" : prefix) + "-" + Long.toString(suffix, 36);
   }
 
-  /** Creates a private directory for the fleet's files, which Spark deletes when the driver exits. */
+  /** Creates a private directory for the executors' files, which Spark deletes when the driver exits. */
   static Path createDir() {
     return Utils.createTempDir(Path.of(SparkEnv.get().driverTmpDir().get()).getParent().toString(), "evenkeel").toPath();
   }
 
   /** Starts Evenkeel with the default profile's group and a target of 0. */
-  void start(ObjectNode defaultGroup) throws SparkException {
+  void start(ObjectNode defaultGroup) throws SparkException, InterruptedException {
     groups.getOrCreate(ResourceProfile$.MODULE$.getOrCreateDefaultProfile(conf)).spec = defaultGroup;
     fleet.start();
   }
@@ -87,13 +97,16 @@ final class FleetManager implements Fleet.Driver {
     return executors;
   }
 
-  /** Calls the control API directly, ahead of any queued requests. */
+  /**
+   * Calls the control API. Within a task of {@link #requests}, waits while Evenkeel is unavailable. Elsewhere, overtakes
+   * the queued requests and fails instead of waiting.
+   */
   JsonNode call(String method, String path, JsonNode body) throws IOException, InterruptedException {
-    return fleet.call(method, path, body);
+    return requests.isCurrentThread() ? fleet.deliver(method, path, body) : fleet.call(method, path, body);
   }
 
   @Override
-  public JsonNode fleetFile() throws SparkException, IOException {
+  public ObjectNode fleetFile() throws SparkException, IOException {
     ObjectNode file = provider.fleetSettings();
     file.put("fleet", name);
     ObjectNode config = file.withObject("/config");
@@ -120,57 +133,90 @@ final class FleetManager implements Fleet.Driver {
     conf.set(URL_SETTING, url).set(TOKEN_SETTING, token.toString());
   }
 
-  /** Sets the targets of these profiles. Other profiles keep theirs. */
+  /**
+   * Sets the targets of these profiles. Other profiles keep theirs. If Evenkeel is unavailable, the latest targets apply
+   * when it runs again.
+   */
   CompletableFuture<Object> setTargets(Map<ResourceProfile, Integer> targets) {
+    targets.forEach((profile, target) -> recordTarget(groups.getOrCreate(profile), Math.min(target, MAX_TARGET)));
     return requests.submit(() -> {
-      for (Map.Entry<ResourceProfile, Integer> entry : targets.entrySet()) {
-        Group group = groups.getOrCreate(entry.getKey());
-        int target = entry.getValue();
-        if (group.target == target) {
-          continue;
-        }
-        if (group.spec == null) {
-          putGroup(group, target);
-        } else {
-          int previous = group.target;
-          group.target = target;
-          try {
-            fleet.call("PUT", "/v1/groups/" + group.name(), Fleet.JSON.createObjectNode().put("target", target));
-          } catch (IOException e) {
-            group.target = previous; // Otherwise a retry with the same target would be skipped.
-            throw e;
-          }
-        }
+      for (ResourceProfile profile : targets.keySet()) {
+        sendTarget(groups.getOrCreate(profile));
       }
       return true;
     });
+  }
+
+  private synchronized void recordTarget(Group group, int target) {
+    if (target > group.target) {
+      LOG.info("Going to request {} executors for ResourceProfile Id: {}, target: {}", target - group.target, group.profile.id(), target);
+    } else if (target < group.target) {
+      LOG.info("Lowering the target of ResourceProfile Id: {} to {}", group.profile.id(), target);
+    }
+    group.target = target;
+  }
+
+  private void sendTarget(Group group) throws IOException, InterruptedException {
+    if (group.target == sentTargets.getOrDefault(group, 0)) {
+      return;
+    }
+    if (group.spec != null) {
+      send(group, Fleet.JSON.createObjectNode());
+    } else if (!retrying.contains(group)) {
+      putGroup(group);
+    }
+  }
+
+  /** Sends the group's current target, with this definition unless it is empty. */
+  private void send(Group group, ObjectNode spec) throws IOException, InterruptedException {
+    int target = group.target;
+    fleet.deliver("PUT", "/v1/groups/" + group.name(), spec.deepCopy().put("target", target));
+    sentTargets.put(group, target);
   }
 
   /** Rebuilds the definition of every group, after a change of the Spark settings. */
   void reloadGroups() {
     requests.submit(() -> {
       for (Group group : groups.active()) {
-        putGroup(group, group.target);
+        putGroup(group);
       }
       return true;
     });
   }
 
-  /** Builds the group's definition and sends it to Evenkeel. On failure, aborts the jobs that need the profile. */
-  private void putGroup(Group group, int target) throws InterruptedException {
-    ObjectNode previousSpec = group.spec;
-    int previousTarget = group.target;
+  /** Builds the group's definition and sends it to Evenkeel. On failure, retries or aborts the jobs that need the profile. */
+  private void putGroup(Group group) throws InterruptedException {
     try {
-      // Record the group first, so that it is in the fleet file if Evenkeel restarts right after accepting it.
-      group.spec = provider.group(group.profile);
-      group.target = target;
-      fleet.call("PUT", "/v1/groups/" + group.name(), group.spec.deepCopy().put("target", target));
+      ObjectNode spec = provider.group(group.profile);
+      send(group, spec);
+      // Record only an accepted definition: an invalid one in the fleet file would prevent every restart.
+      group.spec = spec;
       group.failure = null;
-    } catch (SparkException | IOException | RuntimeException e) {
-      group.spec = previousSpec;
-      group.target = previousTarget;
+      buildErrors.remove(group);
+    } catch (InterruptedException e) {
+      throw e;
+    } catch (Exception e) { // Spark's Scala methods throw checked exceptions without declaring them.
       String failure = "Cannot create executors for resource profile " + group.profile.id() + ": " + e.getMessage();
-      timer.after(Duration.ZERO, () -> monitor.abort(group, failure));
+      if (e instanceof Fleet.ApiException || !provider.canRetry(e)) {
+        timer.after(Duration.ZERO, () -> monitor.abort(group, failure));
+      } else {
+        retryLater(group, failure);
+      }
+    }
+  }
+
+  private void retryLater(Group group, String failure) {
+    if (!failure.equals(buildErrors.put(group, failure))) {
+      LOG.warn("{}; retrying", failure);
+    }
+    if (retrying.add(group)) {
+      timer.after(Duration.ofSeconds(1), () -> requests.submit(() -> {
+        retrying.remove(group);
+        if (group.spec != null || group.target > 0) {
+          putGroup(group);
+        }
+        return true;
+      }));
     }
   }
 
@@ -210,6 +256,13 @@ final class FleetManager implements Fleet.Driver {
 
   @Override
   public void onRestarted() {
+    // The previous process may have accepted a change after the fleet file for this one was built.
+    requests.submit(() -> {
+      for (Group group : groups.active()) {
+        send(group, group.spec);
+      }
+      return true;
+    });
     if (executors != null) {
       executors.onRestarted();
     }
@@ -226,24 +279,33 @@ final class FleetManager implements Fleet.Driver {
     }
   }
 
-  /** Starts the shutdown. {@code executors} is {@code delete} or {@code leave}. */
-  void beginShutdown(String executors) {
-    fleet.beginShutdown(executors);
+  /** Starts to delete all executors. */
+  void beginShutdown() {
+    fleet.beginShutdown();
   }
 
-  /** Waits for Evenkeel to exit, and stops all threads. Returns whether Evenkeel has completed its shutdown. */
-  boolean awaitExit(Duration timeout) {
-    boolean completed = fleet.awaitExit(timeout);
-    requests.close();
-    timer.close();
+  /** Waits for Evenkeel to complete the shutdown, and stops all threads. */
+  void awaitExit(Duration timeout) {
+    fleet.awaitExit(timeout);
+    stopThreads();
+  }
+
+  /** Deletes the executors and stops everything, without waiting for them to terminate. Returns false if objects may remain. */
+  boolean deleteExecutorsAndStop(Duration timeout) {
+    boolean completed = fleet.deleteExecutorsAndStop(timeout);
+    stopThreads();
     return completed;
   }
 
-  /** Discards a fleet that has no executors yet. */
+  /** Stops Evenkeel and all threads, and leaves any executors as they are. */
   void discard() {
     fleet.kill();
+    stopThreads();
+    conf.remove(URL_SETTING).remove(TOKEN_SETTING);
+  }
+
+  private void stopThreads() {
     requests.close();
     timer.close();
-    conf.remove(URL_SETTING).remove(TOKEN_SETTING);
   }
 }

@@ -1,10 +1,10 @@
 package org.apache.spark.scheduler.cluster.evenkeel;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.readiness.Readiness;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -19,6 +19,8 @@ import org.apache.spark.SparkException;
 import org.apache.spark.deploy.k8s.KubernetesConf;
 import org.apache.spark.deploy.k8s.submit.KubernetesClientUtils;
 import org.apache.spark.resource.ResourceProfile;
+import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerApplicationEnd;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
 import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
 import org.apache.spark.scheduler.cluster.k8s.KubernetesClusterSchedulerBackend;
@@ -34,8 +36,8 @@ import scala.Option;
 public final class PodAllocator {
   private static final Logger LOG = LoggerFactory.getLogger(PodAllocator.class);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
-  /** Short enough to leave time for Spark's own cleanup within the 30 s that a shutdown hook may take. */
-  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
+  /** How long Evenkeel may take to send its delete requests. Spark's own cleanup deletes the remaining pods. */
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
   private static final String WATCHER = "spark.kubernetes.executor.enableApiWatcher";
   private static final String POLLING = "spark.kubernetes.executor.enableApiPolling";
   private static final String SCHEDULER_FIELD = "org$apache$spark$scheduler$cluster$CoarseGrainedSchedulerBackend$$scheduler";
@@ -46,7 +48,9 @@ public final class PodAllocator {
   private final String name;
   private final FailureLimit failureLimit;
   private final RecoveryMode recoveryMode;
+  private final Kubeconfig kubeconfig;
   private final FleetManager manager;
+  private final boolean usesClaims;
   private volatile SparkContext sc;
   private volatile ExecutorTracker executors;
   private boolean stopping;
@@ -63,7 +67,11 @@ public final class PodAllocator {
     this.client = client;
     this.driverPod = driverPod;
     // Both steps are slow in a cold JVM, so run them while Spark builds the pod.
-    FutureTask<String> binary = inBackground("evenkeel-unpack", () -> Binary.find(conf));
+    FutureTask<?> binary = inBackground("evenkeel-unpack", () -> Binary.find(conf));
+    FutureTask<?> permissions = inBackground("evenkeel-permissions", () -> {
+      Permissions.checkPods(client);
+      return null;
+    });
     if (driverPod.isEmpty()) {
       // Without a driver pod, the client's first request would be for the ConfigMap, which the executors wait for.
       String configMap = KubernetesClientUtils.configMapNameExecutor();
@@ -74,20 +82,27 @@ public final class PodAllocator {
     recoveryMode = new RecoveryMode(conf);
     // In client mode, the backend would generate the id later. It uses this setting instead if present.
     conf.setIfMissing("spark.app.id", KubernetesConf.getKubernetesAppId());
-    Path dir = FleetManager.createDir();
-    AllocatorPods pods = new AllocatorPods(conf, new PodTemplate.Builder(conf, security, steps, client, driverPod), dir,
-        Kubeconfig.write(conf, client.getConfiguration(), dir));
+    kubeconfig = new Kubeconfig(conf, client.getConfiguration());
+    FleetManager started = null;
     try {
-      manager = new FleetManager(conf, name, pods, dir, binary.get());
-    } catch (ExecutionException e) {
-      throw new SparkException(e.getCause().getMessage(), e.getCause());
-    }
-    try {
-      manager.start(pods.defaultGroup());
-    } catch (SparkException | RuntimeException | LinkageError e) {
-      manager.discard();
+      AllocatorPods pods = new AllocatorPods(conf, new PodTemplate.Builder(conf, security, steps, client, driverPod), kubeconfig.environment);
+      ObjectNode defaultGroup = pods.defaultGroup();
+      usesClaims = defaultGroup.has("claims");
+      await(binary);
+      started = new FleetManager(conf, name, pods);
+      started.start(defaultGroup);
+      await(permissions);
+      if (usesClaims) {
+        Permissions.checkClaims(client);
+      }
+    } catch (Exception | LinkageError e) {
+      if (started != null) {
+        started.discard();
+      }
+      kubeconfig.close();
       throw e;
     }
+    manager = started;
     // Spark reads these settings right after it has constructed the allocator, so the decision to hand over cannot wait
     // until start(). Without pod snapshots, Spark's lifecycle manager neither deletes pods nor reports losses.
     conf.set(WATCHER, "false").set(POLLING, "false");
@@ -99,6 +114,14 @@ public final class PodAllocator {
     thread.setDaemon(true);
     thread.start();
     return result;
+  }
+
+  private static void await(FutureTask<?> task) throws SparkException, InterruptedException {
+    try {
+      task.get();
+    } catch (ExecutionException e) {
+      throw new SparkException(e.getCause().getMessage(), e.getCause());
+    }
   }
 
   /** Describes the fleet for the log. */
@@ -123,6 +146,15 @@ public final class PodAllocator {
         manager.abortUnschedulableJobs();
       }
     });
+    if (AllocatorPods.keepsPods(conf)) {
+      // SparkContext.stop waits for its listeners, but not for the timer. The timer covers a dropped event.
+      sc.listenerBus().addToManagementQueue(new SparkListener() {
+        @Override
+        public void onApplicationEnd(SparkListenerApplicationEnd end) {
+          onContextStopped();
+        }
+      });
+    }
     awaitDriverPod();
     // Up to Spark 4.2, the backend sets the first target before it creates the ConfigMap that the pods mount. Hold all
     // requests until the backend has started, which is when the SparkContext gets its id.
@@ -161,15 +193,7 @@ public final class PodAllocator {
   public void setTargets(scala.collection.immutable.Map<ResourceProfile, Object> totals) {
     Map<ResourceProfile, Integer> targets = new HashMap<>();
     Scala.toMap(totals).forEach((profile, total) -> targets.put(profile, (Integer) total));
-    setTargets(targets);
-  }
-
-  private void setTargets(Map<ResourceProfile, Integer> targets) {
-    manager.setTargets(targets).whenComplete((result, error) -> {
-      if (error != null && !sc.isStopped()) {
-        LOG.error("Failed to set the number of executors", error);
-      }
-    });
+    manager.setTargets(targets);
   }
 
   /** Returns whether the executor must not register, because its pod is gone. */
@@ -188,24 +212,44 @@ public final class PodAllocator {
    * Stops replacing executors, because Spark asks them to exit before it calls {@link #stop}. With
    * deleteOnTermination=false, Spark never calls that method, so the fleet ends here.
    */
-  private void onContextStopped() {
+  private synchronized void onContextStopped() {
     if (stopping) {
       return;
     }
     stopping = true;
     if (AllocatorPods.keepsPods(conf)) {
-      manager.beginShutdown("leave");
-      manager.awaitExit(SHUTDOWN_TIMEOUT);
+      manager.discard();
+      kubeconfig.close();
     } else {
       Map<ResourceProfile, Integer> targets = new HashMap<>();
       manager.groups.active().forEach(group -> targets.put(group.profile, 0));
-      setTargets(targets);
+      manager.setTargets(targets);
     }
   }
 
-  /** Deletes all executors and stops Evenkeel. Returns false if pods may remain. */
+  /** Deletes all executors and stops Evenkeel. As in Spark, does not wait for pods to terminate. Returns false if pods may remain. */
   public boolean stop() {
-    manager.beginShutdown("delete");
-    return manager.awaitExit(SHUTDOWN_TIMEOUT);
+    boolean completed = manager.deleteExecutorsAndStop(SHUTDOWN_TIMEOUT);
+    kubeconfig.close();
+    if (!completed && usesClaims) {
+      deleteClaims();
+    }
+    return completed;
+  }
+
+  /**
+   * Spark deletes only claims that the driver owns, and leaves the others to their pods. Evenkeel's claims never belong to a
+   * pod. They are deleted one by one, because not every Role allows deletecollection.
+   */
+  private void deleteClaims() {
+    try {
+      for (var claim : client.persistentVolumeClaims().withLabel("evenkeel.dev/fleet", name).list().getItems()) {
+        if (!claim.isMarkedForDeletion()) {
+          client.persistentVolumeClaims().resource(claim).delete();
+        }
+      }
+    } catch (RuntimeException e) {
+      LOG.warn("Failed to delete the executors' claims: {}", e.getMessage());
+    }
   }
 }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,7 +25,10 @@ import org.slf4j.LoggerFactory;
 import scala.Tuple2;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Executors that run as pods. {@code evenkeel import-spark} builds their template from the Spark settings. */
+/**
+ * Executors that run as pods. {@code evenkeel import-spark} builds their template from the Spark settings. This class is
+ * frozen: new features go into {@link PodAllocator}.
+ */
 final class PodExecutors implements ExecutorProvider {
   private static final Logger LOG = LoggerFactory.getLogger(PodExecutors.class);
   private static final String IMAGE = "spark.kubernetes.container.image";
@@ -46,6 +50,14 @@ final class PodExecutors implements ExecutorProvider {
     this.launch = launch;
     this.binary = binary;
     launch.checkHostIsResolvable();
+    LOG.warn("spark+evenkeel://kube keeps working but gets no new features. Prefer a k8s:// master with"
+        + " --conf spark.kubernetes.allocation.pods.allocator=dev.evenkeel.spark.Allocator");
+  }
+
+  /** In a pod, Evenkeel waits up to 5 minutes for the API server. */
+  @Override
+  public Duration startTimeout() {
+    return Duration.ofMinutes(6);
   }
 
   @Override

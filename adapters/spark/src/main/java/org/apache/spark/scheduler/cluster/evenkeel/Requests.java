@@ -6,46 +6,61 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.apache.spark.util.ThreadUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends all updates to Evenkeel on one thread, in the order in which Spark issued them. Spark may wait for this thread
- * while it holds the scheduler lock, so tasks must not take that lock.
+ * Sends all updates to Evenkeel on one thread, in the order in which Spark issued them. Updates wait while Evenkeel is
+ * unavailable. Spark may wait for this thread while it holds the scheduler lock, so tasks must not take that lock.
  */
 final class Requests {
   private static final Logger LOG = LoggerFactory.getLogger(Requests.class);
+  private static final int MAX_WAIT_SECONDS = 5;
 
   private final ExecutorService thread = ThreadUtils.newDaemonSingleThreadExecutor("evenkeel-requests");
   private final Fleet fleet;
+  private volatile Thread worker;
 
   Requests(Fleet fleet) {
     this.fleet = fleet;
   }
 
-  /** Runs the task after all earlier ones. The future fails if the task throws or the queue is closed. */
+  /**
+   * Runs the task after all earlier ones. The future fails if the task throws or the queue is closed. It succeeds early if
+   * the task has to wait, because the task will still run and Spark must not block.
+   */
   CompletableFuture<Object> submit(Callable<Object> task) {
     CompletableFuture<Object> result = new CompletableFuture<>();
     try {
       thread.execute(() -> {
+        worker = Thread.currentThread();
         try {
           result.complete(task.call());
         } catch (Exception | LinkageError e) {
+          if (!fleet.isStopping()) {
+            LOG.warn("Failed to update the fleet", e);
+          }
           result.completeExceptionally(e);
         }
       });
     } catch (RejectedExecutionException e) {
       result.completeExceptionally(e);
     }
-    return result;
+    return result.completeOnTimeout(true, MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** Returns whether the caller is a task of this queue. */
+  boolean isCurrentThread() {
+    return Thread.currentThread() == worker;
   }
 
   /** Sends a POST request to the control API without waiting for the response. */
   void post(String path, JsonNode body) {
     submit(() -> {
       try {
-        fleet.call("POST", path, body);
+        fleet.deliver("POST", path, body);
       } catch (IOException e) {
         LOG.debug("{} {}: {}", path, body, e.getMessage());
       }

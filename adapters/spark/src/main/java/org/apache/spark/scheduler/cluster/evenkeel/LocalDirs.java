@@ -1,0 +1,52 @@
+package org.apache.spark.scheduler.cluster.evenkeel;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.apache.spark.SparkEnv;
+
+/** Finds a directory for the files of {@code evenkeel}. Any one directory may be missing, full, read-only or noexec. */
+final class LocalDirs {
+  /** A file system in memory, which most Linux machines and containers have. */
+  static final Path SHARED_MEMORY = Path.of("/dev/shm");
+
+  /** An operation that needs a usable directory. */
+  interface Attempt<T> {
+    T in(Path dir) throws IOException, InterruptedException;
+  }
+
+  private LocalDirs() {}
+
+  /** Returns Spark's local directories, the working directory and the temporary directories, in order of preference. */
+  static List<Path> onDisk() {
+    Set<Path> dirs = new LinkedHashSet<>();
+    SparkEnv env = SparkEnv.get();
+    for (File blockDir : env == null ? new File[0] : env.blockManager().diskBlockManager().localDirs()) {
+      dirs.add(blockDir.toPath().toAbsolutePath().getParent());
+    }
+    for (String dir : List.of("", System.getProperty("java.io.tmpdir"), "/tmp")) {
+      dirs.add(Path.of(dir).toAbsolutePath());
+    }
+    return new ArrayList<>(dirs);
+  }
+
+  /** Returns the result of the first attempt that succeeds. Otherwise throws with the errors of all attempts. */
+  static <T> T first(List<Path> dirs, Attempt<T> attempt) throws IOException, InterruptedException {
+    List<String> errors = new ArrayList<>();
+    for (Path dir : dirs) {
+      try {
+        if (Files.isDirectory(dir)) {
+          return attempt.in(dir);
+        }
+      } catch (IOException e) {
+        errors.add(dir + ": " + e);
+      }
+    }
+    throw new IOException(String.join("; ", errors));
+  }
+}
