@@ -6,8 +6,8 @@
 
 use evenkeel::{
     core::input::{Outcome, Phase, WatchEvent},
-    fake::{FakeCluster, Fault, Kind, Rate, Verb, Weather, World, WorldConfig},
-    port::{Cluster as _, ListWish, Request},
+    fake::{FakeCluster, Fault, FaultProfile, Kind, Rate, Verb, World, WorldConfig},
+    port::{Cluster as _, ListParams, Request},
 };
 use futures::StreamExt as _;
 use std::time::Duration;
@@ -32,21 +32,18 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let real_start = std::time::Instant::now();
 
     // About two containers crash every ten minutes. The same seed always produces the same run.
-    let weather = Weather {
+    let profile = FaultProfile {
         seed: 7,
         nodes: 2,
         crash_rate: Rate::per_hour(12),
-        ..Weather::default()
+        ..FaultProfile::default()
     };
-    let world = World::new(WorldConfig {
-        weather,
-        ..WorldConfig::default()
-    });
+    let world = World::new(WorldConfig::default().with_fault_profile(profile));
     let cluster = FakeCluster::new(world, "demo");
 
     // List to get a revision to watch from, then create three pods.
     let mut from = cluster
-        .list(ListWish::default())
+        .list(ListParams::default())
         .await
         .map_err(|error| format!("{error:?}"))?
         .revision;

@@ -14,8 +14,9 @@
 use evenkeel_core::{
     Config, Span,
     config::{
-        AvoidNodes, Costs, Ending, EngineMode, Failing, GroupConfig, Growing, Living, Ramp,
-        Replace, Roll, RollPolicy, Seeing, Shrink, Shrinking, TooMany,
+        AvoidNodes, Costs, EngineMode, FailureConfig, FailurePolicy, GroupConfig, LeaseConfig,
+        Ramp, Replace, Roll, RollPolicy, ScaleDownConfig, ScaleUpConfig, Shrink, TerminationConfig,
+        WatchConfig,
     },
 };
 use std::collections::BTreeMap;
@@ -27,12 +28,12 @@ pub fn config() -> Config {
         seed: 0,
         jitter: true,
         engine: EngineMode::Registering,
-        seeing: Seeing {
+        seeing: WatchConfig {
             watch_silence: Span::seconds(90),
             relist_every: Some(Span::seconds(300)),
             check_all_containers: false,
         },
-        growing: Growing {
+        growing: ScaleUpConfig {
             ramp: Ramp::Governed,
             max_in_flight: 128,
             request_timeout: Span::seconds(30),
@@ -44,22 +45,22 @@ pub fn config() -> Config {
             image_pull_patience: Some(Span::seconds(120)),
             avoid_nodes: Some(avoid_nodes()),
         },
-        shrinking: Shrinking {
+        shrinking: ScaleDownConfig {
             pending_protection: Span::seconds(60),
             protect_busy: false,
             drain_timeout: Span::seconds(300),
             max_deletes: None,
             suspicious_loss: Some(50),
         },
-        ending: Ending {
+        ending: TerminationConfig {
             keep_finished: false,
             stuck_after: Span::seconds(300),
             overdue_after: Span::seconds(60),
             missing_tolerance: Span::seconds(30),
         },
-        failing: Failing {
+        failing: FailureConfig {
             max_failures: None,
-            on_max_failures: TooMany::Halt,
+            on_max_failures: FailurePolicy::Halt,
             failure_window: Some(Span::seconds(3600)),
             healthy_after: Span::seconds(10),
             backoff_after: 2,
@@ -70,7 +71,7 @@ pub fn config() -> Config {
             quota_retry: Span::seconds(10),
             quota_retry_max: Span::seconds(120),
         },
-        living: Living {
+        living: LeaseConfig {
             lease_duration: Span::seconds(15),
         },
         costs: Costs::default(),

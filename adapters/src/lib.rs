@@ -48,6 +48,7 @@ compile_error!(
 
 pub mod autoscale;
 pub mod defaults;
+mod deprecated;
 #[cfg(any(feature = "file", feature = "kube"))]
 mod encoding;
 #[cfg(feature = "fake")]

@@ -11,7 +11,7 @@
 use evenkeel_core::{
     details::{Problem, Reason},
     output::Why,
-    plan::{Finding, InUse, Lack, Unmet},
+    plan::{FallbackReason, Finding, InUse, Unmet},
 };
 
 /// Returns the explanation and the suggested remedy for a reason why a group has not converged.
@@ -288,9 +288,11 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
 #[must_use]
 pub fn fallback(in_use: &InUse) -> String {
     let reason = match in_use.why {
-        Lack::NoNode => "pods of the previous template could not be scheduled",
-        Lack::TakenBack => "pods of the previous template were repeatedly preempted or evicted",
-        Lack::Earlier => "an earlier controller had skipped the previous template",
+        FallbackReason::NoNode => "pods of the previous template could not be scheduled",
+        FallbackReason::TakenBack => {
+            "pods of the previous template were repeatedly preempted or evicted"
+        }
+        FallbackReason::Earlier => "an earlier controller had skipped the previous template",
         _ => "the previous template is unavailable",
     };
     let position = in_use.fallback;

@@ -55,7 +55,7 @@ pub fn notice(notice: &Notice) -> String {
                 _ => None,
             };
             let detail = evidence.message.as_deref();
-            let detail = detail.or_else(|| Some(meaning()?.says));
+            let detail = detail.or_else(|| Some(meaning()?.explanation()));
             let detail = detail.map(|text| format!(": {}", truncate(text)));
             format!(
                 "lost {executor}: {}{}",

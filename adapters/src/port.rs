@@ -6,18 +6,18 @@
 //! happened. The project's conformance suite (`tests/conformance`) tests an implementation.
 //!
 //! ```
-//! use evenkeel::{fake::{FakeCluster, World, WorldConfig}, port::{Cluster, ListWish}};
+//! use evenkeel::{fake::{FakeCluster, World, WorldConfig}, port::{Cluster, ListParams}};
 //!
 //! # tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
 //! let cluster = FakeCluster::new(World::new(WorldConfig::default()), "demo");
-//! let listing = cluster.list(ListWish::default()).await.expect("the list should succeed");
+//! let listing = cluster.list(ListParams::default()).await.expect("the list should succeed");
 //! assert!(listing.pods.is_empty());
 //! # });
 //! # Ok::<(), std::io::Error>(())
 //! ```
 
 use crate::{
-    api::{pod::OwnerReference, waits::Waits},
+    api::{pod::OwnerReference, waits::PendingReason},
     template::{with_excluded_nodes, with_grant},
 };
 use async_trait::async_trait;
@@ -55,11 +55,15 @@ pub trait Cluster: Send + Sync + 'static {
     }
 
     /// Lists all pods of the fleet at one revision, plus anything else that `options` selects.
-    async fn list(&self, options: ListWish) -> Result<Listing, Failure>;
+    async fn list(&self, options: ListParams) -> Result<Listing, Failure>;
 
     /// Like [`list`](Self::list), with a timeout per request. The default implementation treats the
     /// list as one request; an implementation that paginates applies the timeout to each page.
-    async fn list_within(&self, options: ListWish, timeout: Duration) -> Result<Listing, Failure> {
+    async fn list_within(
+        &self,
+        options: ListParams,
+        timeout: Duration,
+    ) -> Result<Listing, Failure> {
         let listed = tokio::time::timeout(timeout, self.list(options)).await;
         listed.unwrap_or(Err(Failure::TimedOut))
     }
@@ -138,32 +142,44 @@ pub trait Cluster: Send + Sync + 'static {
 
     /// Describes what prevents this driver from acquiring the Lease, if the Lease itself doesn't
     /// show it.
+    fn lease_blocker(&self) -> Option<String> {
+        #[allow(deprecated, reason = "older implementations override this method")]
+        self.kept_by()
+    }
+
+    #[deprecated = "renamed to `lease_blocker`"]
+    #[doc(hidden)]
     fn kept_by(&self) -> Option<String> {
         None
     }
 
     /// Returns why a pod is not running, according to its cached status, without sending a request.
     /// The result stays available for a while after the pod is gone.
-    fn waits_for(&self, _pod: &str) -> Option<Waits> {
+    fn waits_for(&self, _pod: &str) -> Option<PendingReason> {
         None
     }
 
     /// Returns why a pod is not running, according to its Events. Sends one request. Called for
     /// pods that have been stuck for a while and whose status gives no reason.
     ///
-    /// # Errors
-    /// The request failed or was forbidden.
-    async fn told_of(&self, _pod: &str) -> Result<Option<Waits>, Failure> {
-        Ok(None)
-    }
-
-    /// Like [`told_of`](Self::told_of), but ignores the Events of earlier pods with the same name.
-    /// Names repeat when a fleet is deleted and started again, and Events outlive their pods.
+    /// Ignore the Events of earlier pods with the same name. Names repeat when a fleet is deleted
+    /// and started again, and Events outlive their pods.
     ///
     /// # Errors
     /// The request failed or was forbidden.
-    async fn reason_from_events(&self, pod: &str, _uid: &Uid) -> Result<Option<Waits>, Failure> {
+    async fn reason_from_events(
+        &self,
+        pod: &str,
+        _uid: &Uid,
+    ) -> Result<Option<PendingReason>, Failure> {
+        #[allow(deprecated, reason = "older implementations override this method")]
         self.told_of(pod).await
+    }
+
+    #[deprecated = "use `reason_from_events`"]
+    #[doc(hidden)]
+    async fn told_of(&self, _pod: &str) -> Result<Option<PendingReason>, Failure> {
+        Ok(None)
     }
 
     /// Returns a node's zone if the fleet's pods reveal it, without sending a request.
@@ -181,7 +197,7 @@ pub trait Cluster: Send + Sync + 'static {
     ///
     /// # Errors
     /// The log does not exist (yet), or the cluster cannot provide it.
-    async fn log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
+    async fn log(&self, pod: &str, options: LogParams) -> Result<LogText, LogError> {
         let Some(text) = self.log_tail(pod).await else {
             return Err(LogError::None("no output is available".to_owned()));
         };
@@ -208,7 +224,7 @@ pub type LogText = BoxStream<'static, io::Result<Vec<u8>>>;
 
 /// Options for reading an executor's output.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct LogWish {
+pub struct LogParams {
     /// Whether to keep streaming new output until the executor exits.
     pub follow: bool,
     /// The number of most recent lines to start with. `None` starts with all retained output.
@@ -228,14 +244,14 @@ pub enum LogError {
     /// The cluster failed to provide the log, for the given reason.
     #[error("its log can't be read: {0}")]
     Failed(String),
-    /// The log exists, but [`LogWish::follow`] is not supported.
+    /// The log exists, but [`LogParams::follow`] is not supported.
     #[error("its log can't be followed")]
     NotFollowed,
 }
 
 /// Options for a list request: what to include besides the fleet's active pods.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ListWish {
+pub struct ListParams {
     /// Whether to include pods labeled as finished (END-2).
     pub all: bool,
     /// Whether to also list the fleet's claims, after the pods (CLAIM). If `false`, no request
@@ -303,7 +319,7 @@ pub enum Request {
 impl Request {
     /// Excludes these nodes for the pod that this request creates (GROW-7).
     #[must_use]
-    pub fn keep_from(mut self, nodes: &[Name]) -> Self {
+    pub fn with_excluded_nodes(mut self, nodes: &[Name]) -> Self {
         if let Self::Create { manifest, .. } = &mut self {
             *manifest = with_excluded_nodes(std::mem::take(manifest), nodes);
         }
@@ -394,3 +410,11 @@ pub enum LeaseError {
     #[error("the lease request failed: {0}")]
     Failed(Failure),
 }
+
+// Old names.
+#[deprecated = "renamed to `ListParams`"]
+#[doc(hidden)]
+pub type ListWish = ListParams;
+#[deprecated = "renamed to `LogParams`"]
+#[doc(hidden)]
+pub type LogWish = LogParams;

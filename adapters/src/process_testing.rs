@@ -2,7 +2,7 @@
 //! module that knows both; a process cluster runs none of the fake unless a test calls it.
 
 use crate::{
-    fake::{FakeCluster, Weather, World, WorldConfig},
+    fake::{FakeCluster, FaultProfile, World, WorldConfig},
     port::Cluster,
     process::{NODE, ProcessCluster, Proxy},
 };
@@ -29,16 +29,18 @@ impl ProcessCluster {
     #[doc(hidden)]
     #[must_use]
     pub fn store_view(&self) -> FakeCluster {
-        let mut world = World::new(WorldConfig {
-            scheduler: false,
-            kubelet: false,
-            weather: Weather {
+        let mut world = World::new(
+            WorldConfig {
+                scheduler: false,
+                kubelet: false,
+                ..WorldConfig::default()
+            }
+            .with_fault_profile(FaultProfile {
                 nodes: 0,
                 api_latency: Span(0),
-                ..Weather::default()
-            },
-            ..WorldConfig::default()
-        });
+                ..FaultProfile::default()
+            }),
+        );
         // Register the node, or its pods would be garbage-collected.
         world.add_node(NODE);
         FakeCluster::over(self.shared_store(), world, self.fleet())

@@ -12,7 +12,7 @@
 //! # }
 //! ```
 
-use crate::{json::variant_name, meaning, pool::PoolStats, shell::Said};
+use crate::{json::variant_name, meaning, pool::PoolStats, shell::ReasonSummary};
 use evenkeel_core::{
     Details, Group, Name, Spent, Status, Time,
     details::{Problem, Reason},
@@ -151,7 +151,7 @@ pub struct UnmetView {
     /// affects the most executors.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
-    pub says: Vec<Said>,
+    pub says: Vec<ReasonSummary>,
 }
 
 /// One precise reason why a group has not converged.

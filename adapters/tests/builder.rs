@@ -3,7 +3,7 @@
 use crate::on_fake::{at_target, healthy_cluster, no_engine, template_of};
 use evenkeel::{
     Fleet, FleetBuilder, PodTemplate,
-    core::{Span, input::GroupWish},
+    core::{Span, input::DesiredGroup},
     shell::GroupSpec,
     template::Templates,
 };
@@ -44,7 +44,7 @@ async fn images_at_target(builder: FleetBuilder) -> Vec<String> {
 #[tokio::test(start_paused = true)]
 async fn templates_and_wish_keep_earlier_groups_and_fallbacks() {
     let mut templates = Templates::new();
-    let second = GroupWish {
+    let second = DesiredGroup {
         target: 2,
         maximum: None,
         template: templates.insert("second", template("second")),
@@ -53,7 +53,7 @@ async fn templates_and_wish_keep_earlier_groups_and_fallbacks() {
         .group("first", 1, unschedulable_template())
         .fallback("first", Span::seconds(1), template("fallback"))
         .templates(templates)
-        .wish([("second".into(), second)].into());
+        .desired_groups([("second".into(), second)].into());
     let images = images_at_target(builder).await;
     assert_eq!(images, ["fallback", "second", "second"]);
 }

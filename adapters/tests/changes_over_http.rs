@@ -18,7 +18,7 @@ use tokio::time::timeout;
 impl TestServer {
     /// Handles `event` as an engine would, and records lost executors with their causes.
     fn on_event(&self, event: &Event, lost: &mut Vec<(ExecutorId, Cause)>) {
-        self.server.tell(event);
+        self.server.publish(event);
         let handle = &self.running.handle;
         match event {
             Event::Notice(Notice::Started { executor, .. }) => {
@@ -202,7 +202,7 @@ async fn group_is_added_updated_and_removed_with_full_spec() {
 #[tokio::test]
 async fn scale_down_and_release_are_atomic() {
     let mut config = WorldConfig::default();
-    config.weather.start = evenkeel::core::Span(3000);
+    config.fault_profile_mut().start = evenkeel::core::Span(3000);
     let mut api = serve_on(
         FakeCluster::new(World::new(config), "demo"),
         Options::default(),

@@ -5,7 +5,7 @@ use evenkeel::{
     Fleet, PodTemplate,
     core::{ExecutorId, Span, input::Shutdown},
     fake::FakeCluster,
-    port::{Cluster, LeaseRequest, ListWish},
+    port::{Cluster, LeaseRequest, ListParams},
     shell::{self, AddError, FleetBuilder, GroupError, GroupSpec, ScaleError},
 };
 use serde_json::json;
@@ -159,7 +159,7 @@ async fn next_controller_continues_a_rollout() {
         .await
         .expect("the request succeeds");
     let pods = cluster
-        .list(ListWish::default())
+        .list(ListParams::default())
         .await
         .expect("the request succeeds");
     let pods = shell::as_said(&lease.expect("the object exists"), pods).pods;

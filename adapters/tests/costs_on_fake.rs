@@ -6,7 +6,7 @@ use evenkeel::{
     Event, Fleet, PodTemplate, Running,
     core::{
         Span,
-        config::{GroupConfig, More},
+        config::{GroupConfig, ResourceIncrease},
         ends::examples,
         input::Shutdown,
         output::Notice,
@@ -26,7 +26,7 @@ fn template() -> PodTemplate {
 
 fn start_with_more_memory(cluster: &FakeCluster) -> Running {
     let group = GroupConfig {
-        more_memory: Some(More {
+        more_memory: Some(ResourceIncrease {
             percent: 150,
             max: 8 << 30,
         }),
@@ -95,7 +95,7 @@ async fn disk_is_not_increased_beyond_maximum() {
         template_of(json!({"containers": [{"name": "main", "image": "i"}], "volumes": [scratch]}));
     let (percent, max) = (150, 1 << 30);
     let group = GroupConfig {
-        more_disk: Some(More { percent, max }),
+        more_disk: Some(ResourceIncrease { percent, max }),
         ..evenkeel::defaults::group()
     };
     let builder = Fleet::builder("demo").config(no_engine());

@@ -6,7 +6,7 @@ use evenkeel::{
     core::{
         ExecutorId,
         config::{Claims, GroupConfig, Resize},
-        input::{DesiredChange, GroupWish, Shutdown},
+        input::{DesiredChange, DesiredGroup, Shutdown},
         output::Notice,
         plan::{Finding, Unmet},
     },
@@ -111,7 +111,9 @@ async fn next_controller_reuses_existing_claims() {
     cluster.world(|world| {
         for sequence in 1..=3 {
             let name = format!("demo-exec-1-{sequence}");
-            world.delete_as_stranger(&name).expect("the object exists");
+            world
+                .delete_as_other_client(&name)
+                .expect("the object exists");
         }
     });
     tokio::time::sleep(Duration::from_secs(60)).await;
@@ -357,7 +359,7 @@ async fn removing_group_deletes_its_claims() {
     at_target(&running).await;
     assert_eq!(claims(&cluster).len(), 2);
     // Scaling down keeps the claims for future executors.
-    let fewer = GroupWish {
+    let fewer = DesiredGroup {
         target: 0,
         maximum: None,
         template: template_hash,

@@ -34,7 +34,7 @@ async fn a_webhook_that_fails_for_an_hour_holds_one_group() {
     assert!(message.contains("failed calling webhook"), "{message}");
     let name = cluster.world(|world| {
         let name = world.pods().next().expect("one").metadata.name.clone();
-        world.delete_as_stranger(&name).expect("it exists");
+        world.delete_as_other_client(&name).expect("it exists");
         name
     });
     sleep(Duration::from_secs(35)).await;

@@ -4,7 +4,7 @@ use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, start, te
 use evenkeel::{
     Event, Fleet,
     core::{ExecutorId, input::Shutdown, output::Notice},
-    fake::{FakeCluster, Weather, World, WorldConfig},
+    fake::{FakeCluster, FaultProfile, World, WorldConfig},
     port::{Cluster, LeaseError, LeaseRequest},
     shell::{ScaleError, StartError},
 };
@@ -106,7 +106,9 @@ async fn externally_deleted_executor_is_lost_once_and_replaced() {
             .map(|pod| pod.metadata.name.clone())
             .collect();
         for name in &names {
-            world.delete_as_stranger(name).expect("the object exists");
+            world
+                .delete_as_other_client(name)
+                .expect("the object exists");
         }
         names
     });
@@ -234,21 +236,18 @@ async fn scaling_to_zero_deletes_all_pods() {
 
 #[tokio::test(start_paused = true)]
 async fn fleet_reaches_target_after_random_faults() {
-    let weather: Weather = serde_json::from_value(serde_json::json!({
+    let profile: FaultProfile = serde_json::from_value(serde_json::json!({
         "seed": 11, "crash_rate": "4/min", "node_loss": "6/h", "api_errors": 5, "watch_drops": "2/min",
         "expiries": "1/min", "api_latency": "20ms",
     }))
     .expect("a valid fault profile");
-    let world = World::new(WorldConfig {
-        weather,
-        ..WorldConfig::default()
-    });
+    let world = World::new(WorldConfig::default().with_fault_profile(profile));
     let cluster = FakeCluster::new(world, "demo");
     let mut config = no_engine();
     config.failing.max_failures = Some(100_000);
     let mut fleet = start(&cluster, config, &[("a", 40)]);
     tokio::time::sleep(Duration::from_secs(1800)).await;
-    cluster.world(|world| world.set_weather(Weather::default()));
+    cluster.world(|world| world.set_fault_profile(FaultProfile::default()));
     let at_target = tokio::time::timeout(
         Duration::from_secs(600),
         fleet.handle.wait_until_at_target(),

@@ -5,10 +5,10 @@ use evenkeel::{
     Event, Fleet, Running,
     core::{
         Config, Span,
-        config::{GroupConfig, Minimum},
+        config::{GangSize, GroupConfig},
         input::Shutdown,
     },
-    fake::{FakeCluster, Weather, World, WorldConfig},
+    fake::{FakeCluster, FaultProfile, World, WorldConfig},
     shell::Diagnostic,
 };
 use std::{sync::Arc, time::Duration};
@@ -19,21 +19,18 @@ const WORK: Duration = Duration::from_secs(600);
 
 /// Returns a cluster with capacity for ten pods.
 fn small() -> FakeCluster {
-    let weather = Weather {
+    let profile = FaultProfile {
         nodes: 10,
         node_pods: 1,
-        ..Weather::default()
+        ..FaultProfile::default()
     };
-    let config = WorldConfig {
-        weather,
-        ..WorldConfig::default()
-    };
+    let config = WorldConfig::default().with_fault_profile(profile);
     FakeCluster::new(World::new(config), "first")
 }
 
 fn start(cluster: &FakeCluster, name: &str) -> Running {
     let group = GroupConfig {
-        minimum: Some(Minimum {
+        minimum: Some(GangSize {
             executors: 6,
             within: Span::seconds(120),
         }),

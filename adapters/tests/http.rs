@@ -73,7 +73,7 @@ impl TestServer {
             if let Event::Notice(Notice::Started { executor, .. }) = &event {
                 started.push(*executor);
             }
-            self.server.tell(&event);
+            self.server.publish(&event);
         }
         started
     }
@@ -208,7 +208,7 @@ async fn engine_reports_and_receives_notices_over_http() {
             .recv()
             .await
             .expect("the fleet is running");
-        api.server.tell(&event);
+        api.server.publish(&event);
         let (_, notice) = next(&mut notices).await;
         if notice["notice"] == "drain" {
             assert_eq!(notice["executor"], json!(started[0]));
@@ -220,7 +220,7 @@ async fn engine_reports_and_receives_notices_over_http() {
     let shutdown = json!({"executors": "delete"});
     api.send_ok("POST /v1/fleet/shutdown", &shutdown).await;
     while let Some(event) = api.running.events.recv().await {
-        api.server.tell(&event);
+        api.server.publish(&event);
     }
     api.running.finished().await.expect("a clean shutdown");
     assert_eq!(
@@ -473,7 +473,7 @@ async fn executors_and_their_history_are_served() {
 #[tokio::test]
 async fn pending_reasons_quote_the_cluster() {
     let mut world = WorldConfig::default();
-    world.weather.pull_errors = Percent::new(100);
+    world.fault_profile_mut().pull_errors = Percent::new(100);
     let api = serve_world(world, Options::default()).await;
     let get_reasons = async || {
         let fleet = api.get("/v1/fleet").await;

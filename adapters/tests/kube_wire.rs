@@ -8,7 +8,7 @@ use evenkeel::{
         input::{Failure, Outcome, Refusal, WatchEnd, WatchEvent},
     },
     kube::{KubeCluster, KubeOptions},
-    port::{Cluster, LeaseError, LeaseRequest, ListWish, Request},
+    port::{Cluster, LeaseError, LeaseRequest, ListParams, Request},
 };
 use futures::StreamExt;
 use std::{
@@ -193,7 +193,7 @@ async fn server_timeout_honors_retry_after() {
     assert_eq!(outcome_of(&timeout).await, (refused, 1));
     let (cluster, _) = server(&[&timeout]).await;
     let began = Instant::now();
-    let listed = cluster.list(ListWish::default()).await;
+    let listed = cluster.list(ListParams::default()).await;
     assert_eq!(listed, Err(Failure::Server(500)));
     assert!(began.elapsed() >= Duration::from_secs(1));
 }
@@ -234,7 +234,7 @@ async fn non_api_server_response_is_not_a_success() {
     );
     let (cluster, _) = server(&[&page]).await;
     assert_eq!(
-        cluster.list(ListWish::default()).await,
+        cluster.list(ListParams::default()).await,
         Err(Failure::Undecodable)
     );
 }
@@ -267,11 +267,11 @@ async fn list_with_mixed_revisions_is_expired() {
     };
     let (cluster, _) = server(&[&page(8631, "more"), &page(8643, "")]).await;
     assert_eq!(
-        cluster.list(ListWish::default()).await,
+        cluster.list(ListParams::default()).await,
         Err(Failure::Expired)
     );
     let (cluster, _) = server(&[&page(8631, "more"), &page(8631, "")]).await;
-    let listing = cluster.list(ListWish::default()).await.expect("a list");
+    let listing = cluster.list(ListParams::default()).await.expect("a list");
     let ages: Vec<_> = listing.pods.iter().map(|pod| pod.age_ms / 1000).collect();
     assert_eq!((listing.revision, ages), (revision(8631), vec![2, 2]));
     // The continue token has expired. The fresh token in the response belongs to a different
@@ -283,7 +283,7 @@ async fn list_with_mixed_revisions_is_expired() {
     );
     let (cluster, _) = server(&[&page(8631, "more"), &expired]).await;
     assert_eq!(
-        cluster.list(ListWish::default()).await,
+        cluster.list(ListParams::default()).await,
         Err(Failure::Expired)
     );
 }
@@ -301,7 +301,7 @@ async fn timeout_applies_per_page() {
     let listed = async |within| {
         let (port, _) = slow_server(&[&more, &more, &last], delay);
         let cluster = connect(port).await;
-        cluster.list_within(ListWish::default(), within).await
+        cluster.list_within(ListParams::default(), within).await
     };
     let listing = listed(delay * 2).await.expect("no page took too long");
     assert_eq!(listing.pods.len(), 3);
@@ -454,7 +454,7 @@ async fn undecodable_pod_does_not_affect_others() {
         r#"{{"metadata":{{"resourceVersion":"9"}},"items":[{{"metadata":{{"name":"odd"}},"spec":7}},{POD}]}}"#
     );
     let (cluster, _) = server(&[&http_response("200 OK", "", &body)]).await;
-    let listing = cluster.list(ListWish::default()).await.expect("a list");
+    let listing = cluster.list(ListParams::default()).await.expect("a list");
     assert_eq!(listing.undecodable, ["odd".into()]);
     assert_eq!(listing.pods.len(), 1);
 }
@@ -473,7 +473,7 @@ async fn huge_pod_does_not_break_list() {
     );
     let body = format!(r#"{{"metadata":{{"resourceVersion":"9"}},"items":[{giant},{POD}]}}"#);
     let (cluster, _) = server(&[&http_response("200 OK", "", &body)]).await;
-    let listing = cluster.list(ListWish::default()).await.expect("a list");
+    let listing = cluster.list(ListParams::default()).await.expect("a list");
     // A pod that cannot be decoded is reported by name, and never hides the other pod.
     let names = listing.pods.iter().map(|pod| &pod.name);
     let all: Vec<_> = names.chain(&listing.undecodable).collect();

@@ -13,7 +13,7 @@ const FRONT_ENDS: [&str; 5] = ["file", "http", "operator", "page", "reporter"];
 /// The shell's types that the crate root re-exports.
 const SHELL_EXPORTS: [&str; 5] = ["Event", "Fleet", "FleetBuilder", "Handle", "Running"];
 /// Keeps the public path `kube::Reporter`. The adapter itself does not use the reporter.
-const REPORTER_EXPORT: &str = "pub use crate::reporter::{Pace, Reporter};";
+const REPORTER_EXPORT: &str = "pub use crate::reporter::{EventIntervals, Reporter};";
 
 /// Maps each top-level module to the top-level modules that it refers to.
 type Graph = BTreeMap<String, BTreeSet<String>>;

@@ -10,7 +10,7 @@ use evenkeel::{
     fake::{FakeCluster, World, WorldConfig},
     http::Options,
     kube::{KubeCluster, KubeOptions},
-    port::{Cluster, LogError, LogText, LogWish, Request},
+    port::{Cluster, LogError, LogParams, LogText, Request},
 };
 use futures::{StreamExt, TryStreamExt, stream};
 use std::{
@@ -71,7 +71,7 @@ async fn server(
     (cluster.expect("a valid kubeconfig"), paths)
 }
 
-async fn text(cluster: &KubeCluster, options: LogWish) -> Result<String, LogError> {
+async fn text(cluster: &KubeCluster, options: LogParams) -> Result<String, LogError> {
     let chunks: Vec<Vec<u8>> = cluster
         .log("p", options)
         .await?
@@ -94,10 +94,10 @@ async fn a_pods_log_is_that_of_its_main_container() {
     ];
     let (cluster, paths) = server(responses).await;
     assert_eq!(
-        text(&cluster, LogWish::default()).await.as_deref(),
+        text(&cluster, LogParams::default()).await.as_deref(),
         Ok("one\ntwo\n")
     );
-    let options = LogWish {
+    let options = LogParams {
         follow: true,
         tail: Some(5),
     };
@@ -130,7 +130,7 @@ async fn log_errors_explain_the_reason() {
     ];
     let (cluster, _paths) = server(responses).await;
     let log_error = async || {
-        text(&cluster, LogWish::default())
+        text(&cluster, LogParams::default())
             .await
             .expect_err("there is no log")
     };
@@ -144,7 +144,7 @@ async fn log_errors_explain_the_reason() {
         );
     }
     // When following, the stream is already open by then, so it ends with the error message.
-    let options = LogWish {
+    let options = LogParams {
         follow: true,
         tail: None,
     };
@@ -155,7 +155,7 @@ async fn log_errors_explain_the_reason() {
 #[tokio::test]
 async fn pod_lookup_times_out() {
     let (cluster, paths) = server(vec![(200, POD, Duration::from_secs(3600))]).await;
-    let log = tokio::spawn(async move { text(&cluster, LogWish::default()).await });
+    let log = tokio::spawn(async move { text(&cluster, LogParams::default()).await });
     while paths.try_recv().is_err() {
         sleep(Duration::from_millis(10)).await;
     }
@@ -212,7 +212,7 @@ delegate_to_fake!(ClusterWithLogs, 0, {
         Some(self.1.clone())
     }
 
-    async fn log(&self, _: &str, options: LogWish) -> Result<LogText, LogError> {
+    async fn log(&self, _: &str, options: LogParams) -> Result<LogText, LogError> {
         let text = stream::iter([Ok(self.1.clone().into_bytes())]);
         match (options.follow, &*self.1) {
             (_, ENDLESS) => Ok(text.chain(stream::pending()).boxed()),
@@ -267,7 +267,7 @@ async fn log_of_lost_executor_ends() {
             .recv()
             .await
             .expect("the fleet is running");
-        api.server.tell(&event);
+        api.server.publish(&event);
         if is_lost(&event) {
             break;
         }

@@ -39,6 +39,8 @@ mod node_autoscalers;
 mod nodes_on_fake;
 #[cfg(feature = "fake")]
 mod numbered_pods;
+#[cfg(all(feature = "fake", feature = "file"))]
+mod old_names;
 #[cfg(feature = "fake")]
 mod on_fake;
 #[cfg(feature = "fake")]

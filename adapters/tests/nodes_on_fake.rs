@@ -59,7 +59,7 @@ async fn node_with_repeated_failures_is_excluded() {
     );
     let excluded = fleet
         .handle
-        .nodes_left_out()
+        .excluded_nodes()
         .await
         .expect("the fleet is running");
     assert_eq!(excluded.keys().collect::<Vec<_>>(), [&BAD.into()]);
@@ -81,7 +81,7 @@ async fn node_with_repeated_failures_is_excluded() {
         .expect("the fleet is running");
     let excluded = fleet
         .handle
-        .nodes_left_out()
+        .excluded_nodes()
         .await
         .expect("the fleet is running");
     assert!(excluded.is_empty(), "node avoidance is disabled");

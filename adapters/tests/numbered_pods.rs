@@ -21,7 +21,7 @@ fn start(cluster: &FakeCluster, nth: u32, target: u64) -> Running {
     let template = PodTemplate::from_value(template).expect("a valid template");
     Fleet::builder("demo")
         .config(no_engine())
-        .identity(Identity::made_up("driver", nth))
+        .identity(Identity::synthetic("driver", nth))
         .pod_name_prefix(PREFIX)
         .group("a", target, template.with_number_placeholder("NUMBER"))
         .start(Arc::new(cluster.clone()))
@@ -47,7 +47,7 @@ async fn names_and_labels_are_never_reused() {
     let mut fleet = start(&cluster, 1, 2);
     assert_eq!(settle(&fleet).await, []);
     assert_eq!(names(&cluster), ["app-exec-1", "app-exec-2"]);
-    let deleted = cluster.world(|world| world.delete_as_stranger("app-exec-1"));
+    let deleted = cluster.world(|world| world.delete_as_other_client("app-exec-1"));
     deleted.expect("the pod exists");
     assert_eq!(settle(&fleet).await, []);
     shut_down(&mut fleet, Shutdown::Leave).await;

@@ -65,7 +65,7 @@ macro_rules! delegate_to_fake {
         const _: () = {
             use evenkeel::{
                 core::{Revision, input::{Failure, Listing, WatchEnd, WatchEvent}},
-                port::{Cluster, Lease, LeaseError, LeaseRequest, ListWish},
+                port::{Cluster, Lease, LeaseError, LeaseRequest, ListParams},
             };
 
             #[async_trait::async_trait]
@@ -74,7 +74,7 @@ macro_rules! delegate_to_fake {
                     self.$fake.fleet()
                 }
 
-                async fn list(&self, request: ListWish) -> Result<Listing, Failure> {
+                async fn list(&self, request: ListParams) -> Result<Listing, Failure> {
                     self.$fake.list(request).await
                 }
 

@@ -91,7 +91,7 @@ async fn no_executors_are_created_without_owner() {
     assert_eq!((cluster.owners().len(), creates()), (0, before));
     let status = fleet.handle.status().borrow().clone();
     assert_eq!(status.groups["a"].short_for(Unmet::NotPermitted), 3);
-    let view = fleet.handle.look().await;
+    let view = fleet.handle.fleet_status().await;
     let reasons = &view.groups["a"].reasons;
     assert_eq!(
         (reasons[0].reason, reasons[0].executors),

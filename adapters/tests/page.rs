@@ -5,12 +5,12 @@ use evenkeel::{
         Controller, ExecutorId, Input, Output, Revision, Time,
         flight::{Head, Step},
         input::{
-            ContainerView, DesiredChange, EngineReport, GroupWish, Labels, LeaseNews, Listing,
-            Memory, Outcome, Phase, PodView, WatchEvent,
+            Checkpoint, ContainerView, DesiredChange, DesiredGroup, EngineReport, Labels,
+            LeaseResult, Listing, Outcome, Phase, PodView, WatchEvent,
         },
     },
     defaults,
-    page::{self, Builder, Kind, Limits, Page, Source, Standing},
+    page::{self, Builder, Kind, Limits, Page, Source, VerdictKind},
 };
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -41,10 +41,10 @@ impl Recording {
         recording.set_target(0, target);
         recording.feed(
             10,
-            Input::Lease(LeaseNews::Held {
+            Input::Lease(LeaseResult::Held {
                 incarnation: 1,
                 until: Time::NEVER,
-                memory: Memory::default(),
+                memory: Checkpoint::default(),
             }),
         );
         let request = recording
@@ -71,7 +71,7 @@ impl Recording {
     }
 
     fn set_target(&mut self, at: u64, target: u64) {
-        let spec = GroupWish {
+        let spec = DesiredGroup {
             target,
             maximum: None,
             template: 7,
@@ -190,7 +190,7 @@ fn data(html: &str) -> Value {
 #[test]
 fn lane_shows_executor_history_and_marks_show_rules() {
     let page = Recording::with_failed_executor("a", "out of luck").page("flight");
-    assert_eq!(page.verdict.standing, Standing::Well);
+    assert_eq!(page.verdict.standing, VerdictKind::Well);
     let lane = &page.lanes[0];
     assert_eq!((lane.id.as_str(), lane.group), ("1-1", 0));
     let mut classes: Vec<(u64, u32)> = lane
@@ -353,7 +353,7 @@ fn truncated_record_is_shown_and_divergence_is_reported() {
 
     let other = record.replacen("\"Grow1\"", "\"Roll\"", 1);
     let (page, _) = page::of_flight("flight", other.as_bytes()).expect("a record");
-    assert_eq!(page.verdict.standing, Standing::Differs);
+    assert_eq!(page.verdict.standing, VerdictKind::Differs);
     assert_eq!(page.verdict.at, Some(Time(20)));
 
     let head = record.lines().next().expect("a head");

@@ -71,7 +71,7 @@ async fn pool(size: u64) -> (SocketAddr, Vec<StreamingResponse>) {
         .expect("the fleet is running");
     tokio::spawn(async move {
         while let Some(event) = api.running.events.recv().await {
-            api.server.tell(&event);
+            api.server.publish(&event);
         }
     });
     let created = handle.wait_until(|state| {

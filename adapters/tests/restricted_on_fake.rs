@@ -66,7 +66,7 @@ fn start_within(
     config.growing.request_timeout = request_timeout;
     let fleet = Fleet::builder("demo")
         .config(config)
-        .effects(true)
+        .emit_actions(true)
         .group("a", target, template)
         .start(cluster.clone());
     (fleet.expect("the fleet starts"), cluster)

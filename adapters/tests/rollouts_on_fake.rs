@@ -101,7 +101,8 @@ async fn max_unavailable_lets_a_rollout_pass_a_full_quota() {
 #[tokio::test(start_paused = true)]
 async fn max_unavailable_lets_a_rollout_pass_a_full_cluster() {
     let mut config = WorldConfig::default();
-    (config.weather.nodes, config.weather.node_pods) = (1, 3);
+    let profile = config.fault_profile_mut();
+    (profile.nodes, profile.node_pods) = (1, 3);
     assert_needs_max_unavailable(&FakeCluster::new(World::new(config), "demo")).await;
 }
 

@@ -10,7 +10,7 @@ use evenkeel::{
         plan::Unmet,
     },
     fake::FakeCluster,
-    port::{Cluster, Lease, LeaseError, LeaseRequest, ListWish, Request},
+    port::{Cluster, Lease, LeaseError, LeaseRequest, ListParams, Request},
     shell::{Diagnostic, GroupSpec},
 };
 use futures::stream::BoxStream;
@@ -42,7 +42,7 @@ impl Cluster for Connection {
         self.fake.fleet()
     }
 
-    async fn list(&self, options: ListWish) -> Result<Listing, Failure> {
+    async fn list(&self, options: ListParams) -> Result<Listing, Failure> {
         self.fake.list(options).await
     }
 

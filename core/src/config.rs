@@ -20,17 +20,17 @@ pub struct Config {
     /// Whether executors register with an engine.
     pub engine: EngineMode,
     /// List and watch config (SEE).
-    pub seeing: Seeing,
+    pub seeing: WatchConfig,
     /// Scale-up config: limits and timeouts for creating executors (GROW).
-    pub growing: Growing,
+    pub growing: ScaleUpConfig,
     /// Scale-down config (SHRINK).
-    pub shrinking: Shrinking,
+    pub shrinking: ScaleDownConfig,
     /// Handling of finished, stuck and missing pods (END).
-    pub ending: Ending,
+    pub ending: TerminationConfig,
     /// Failure budget and backoff config (FAIL).
-    pub failing: Failing,
+    pub failing: FailureConfig,
     /// Lease config (LIVE).
-    pub living: Living,
+    pub living: LeaseConfig,
     /// Limits on idle time and cost (COST).
     #[serde(default, skip_serializing_if = "Costs::is_default")]
     pub costs: Costs,
@@ -91,7 +91,7 @@ pub enum EngineMode {
 
 /// List and watch config (SEE).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Seeing {
+pub struct WatchConfig {
     /// A watch that delivers no event for this long is replaced (SEE-4).
     pub watch_silence: Span,
     /// Interval between periodic relists (SEE-4). `None` disables them.
@@ -102,7 +102,7 @@ pub struct Seeing {
 
 /// Scale-up config: limits and timeouts for creating executors (GROW).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Growing {
+pub struct ScaleUpConfig {
     /// How creates are limited (GROW-4).
     pub ramp: Ramp,
     /// Maximum number of concurrent creates (GROW-4). All other actions share a separate limit of
@@ -165,7 +165,7 @@ pub enum Ramp {
 
 /// Scale-down config (SHRINK).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Shrinking {
+pub struct ScaleDownConfig {
     /// Pending executors younger than this are not deleted by a scale-down (SHRINK-1).
     pub pending_protection: Span,
     /// Whether busy executors get the annotations that stop cluster autoscalers from removing their
@@ -192,7 +192,7 @@ pub struct DeleteBudget {
 
 /// Handling of finished, stuck and missing pods (END).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Ending {
+pub struct TerminationConfig {
     /// Whether finished pods are labeled and kept instead of deleted (END-2).
     pub keep_finished: bool,
     /// Maximum time to wait for the result of a write to become visible (SEE-5).
@@ -205,13 +205,13 @@ pub struct Ending {
 
 /// Failure budget and backoff config (FAIL).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Failing {
+pub struct FailureConfig {
     /// Maximum number of failures tolerated within `failure_window` (FAIL-1). `None` means max(3, 2
     /// × the sum of the groups' maximums).
     pub max_failures: Option<u64>,
     /// The policy that applies when `max_failures` is exceeded (FAIL-1).
     #[serde(default)]
-    pub on_max_failures: TooMany,
+    pub on_max_failures: FailurePolicy,
     /// Failures stop counting at this age (FAIL-1). `None` counts them forever.
     pub failure_window: Option<Span>,
     /// Without an engine, an executor has started successfully once it has run for this long
@@ -237,7 +237,7 @@ pub struct Failing {
 /// The policy for a fleet that exceeds its failure budget (FAIL-1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum TooMany {
+pub enum FailurePolicy {
     /// Halt the fleet until the engine resumes it.
     #[default]
     Halt,
@@ -248,12 +248,12 @@ pub enum TooMany {
 
 /// Lease config (LIVE).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Living {
+pub struct LeaseConfig {
     /// The lease expires if it is not renewed for this long (LIVE-1).
     pub lease_duration: Span,
 }
 
-impl Living {
+impl LeaseConfig {
     /// Safety margin: no action starts within this time of the lease's expiry (LIVE-1).
     pub const MARGIN: Span = Span::seconds(2);
 }
@@ -265,7 +265,7 @@ pub struct Costs {
     /// `on_max_idle` applies once no executor has had work for this long. `None` means no limit.
     pub max_idle: Option<Span>,
     /// The policy that applies when `max_idle` is reached.
-    pub on_max_idle: AtRest,
+    pub on_max_idle: IdlePolicy,
     /// Maximum total time that the fleet's executors may spend on nodes. `None` means no limit.
     pub max_time: Option<Span>,
     /// Maximum total cost, in millionths of a currency unit. `None` means no limit.
@@ -281,7 +281,7 @@ impl Costs {
 /// The policy for a fleet whose executors have had no work for `max_idle` (COST).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum AtRest {
+pub enum IdlePolicy {
     /// Suspend the fleet until a target changes to another value above 0.
     #[default]
     Suspend,
@@ -329,15 +329,15 @@ pub struct GroupConfig {
     /// The minimum number of executors that the group needs to be useful (GANG). `None` means no
     /// minimum.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub minimum: Option<Minimum>,
+    pub minimum: Option<GangSize>,
     /// Memory increase for new executors after one runs out of memory (MORE). `None` keeps the
     /// template's limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub more_memory: Option<More>,
+    pub more_memory: Option<ResourceIncrease>,
     /// Disk increase for new executors after one exceeds its own disk limit (MORE). `None` keeps
     /// the template's limits.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub more_disk: Option<More>,
+    pub more_disk: Option<ResourceIncrease>,
     /// Cost of one executor per hour, in millionths of a currency unit (COST). `None` if no price
     /// is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -424,7 +424,7 @@ pub struct Fallback {
 
 /// The gang size: how many executors a group needs to be useful (GANG).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Minimum {
+pub struct GangSize {
     /// The minimum number of ready executors. The group's target applies instead if it is lower.
     pub executors: u64,
     /// If the group stays below the minimum for this long, it releases all executors and retries
@@ -504,7 +504,7 @@ pub struct Resize {
 
 /// How much more memory or disk new executors get after one ran out of it (MORE).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct More {
+pub struct ResourceIncrease {
     /// The new limit as a percentage of the exceeded limit. Must be above 100.
     pub percent: u32,
     /// Maximum for the new limit, in bytes.
@@ -533,3 +533,35 @@ pub enum Shrink {
         timeout: Span,
     },
 }
+
+// Old names. Enums are re-exported, because variants cannot be imported through a type alias.
+#[deprecated = "renamed to `WatchConfig`"]
+#[doc(hidden)]
+pub type Seeing = WatchConfig;
+#[deprecated = "renamed to `ScaleUpConfig`"]
+#[doc(hidden)]
+pub type Growing = ScaleUpConfig;
+#[deprecated = "renamed to `ScaleDownConfig`"]
+#[doc(hidden)]
+pub type Shrinking = ScaleDownConfig;
+#[deprecated = "renamed to `TerminationConfig`"]
+#[doc(hidden)]
+pub type Ending = TerminationConfig;
+#[deprecated = "renamed to `FailureConfig`"]
+#[doc(hidden)]
+pub type Failing = FailureConfig;
+#[deprecated = "renamed to `LeaseConfig`"]
+#[doc(hidden)]
+pub type Living = LeaseConfig;
+#[deprecated = "renamed to `ResourceIncrease`"]
+#[doc(hidden)]
+pub type More = ResourceIncrease;
+#[deprecated = "renamed to `GangSize`"]
+#[doc(hidden)]
+pub type Minimum = GangSize;
+#[deprecated = "renamed to `FailurePolicy`"]
+#[doc(hidden)]
+pub use self::FailurePolicy as TooMany;
+#[deprecated = "renamed to `IdlePolicy`"]
+#[doc(hidden)]
+pub use self::IdlePolicy as AtRest;

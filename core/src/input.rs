@@ -29,7 +29,7 @@ pub enum Input {
     /// The engine reports something about one executor.
     Engine(EngineReport),
     /// The result of a request for the fleet's Lease (LIVE-1).
-    Lease(LeaseNews),
+    Lease(LeaseResult),
     /// The result of a list request: all its pages, or the error.
     Listed {
         /// The id of the list request.
@@ -61,9 +61,9 @@ pub enum Input {
 pub struct DesiredChange {
     /// The complete set of desired groups; all others are removed. A controller makes no decisions
     /// until it has received this once (LIVE-1).
-    pub whole: Option<BTreeMap<Group, GroupWish>>,
+    pub whole: Option<BTreeMap<Group, DesiredGroup>>,
     /// Groups to add or change.
-    pub groups: BTreeMap<Group, GroupWish>,
+    pub groups: BTreeMap<Group, DesiredGroup>,
     /// Groups to remove (SHRINK-4).
     pub remove: BTreeSet<Group>,
     /// Executors to drain, then delete (SHRINK-2). Does not change any target.
@@ -82,7 +82,7 @@ pub struct DesiredChange {
 
 /// The desired state of one group: its target and its pod template.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
-pub struct GroupWish {
+pub struct DesiredGroup {
     /// The desired number of executors.
     pub target: u64,
     /// The highest target that will be requested, used for the failure budget (FAIL-1). Defaults to
@@ -167,7 +167,7 @@ impl EngineReport {
 
 /// The result of a request for the fleet's Lease.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
-pub enum LeaseNews {
+pub enum LeaseResult {
     /// This controller has acquired the Lease, which starts a new incarnation.
     Held {
         /// The Lease's transition count after it was acquired.
@@ -175,7 +175,7 @@ pub enum LeaseNews {
         /// When the Lease expires, by this controller's clock.
         until: Time,
         /// The checkpoint that the previous holder saved (LIVE-2).
-        memory: Memory,
+        memory: Checkpoint,
     },
     /// This controller has renewed the Lease.
     Renewed {
@@ -197,7 +197,7 @@ pub enum LeaseNews {
 /// construct one, start from [`Default`], because new versions add fields.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Memory {
+pub struct Checkpoint {
     /// The failures within the window, oldest first, as (group, age in milliseconds).
     pub failures: Vec<(Group, u64)>,
     /// Whether the fleet is halted (FAIL-1).
@@ -206,10 +206,10 @@ pub struct Memory {
     /// (FAIL-2).
     pub startup_failures: Vec<(Group, u64)>,
     /// The groups in backoff (FAIL-2).
-    pub backoffs: BTreeMap<Group, BackoffMemory>,
+    pub backoffs: BTreeMap<Group, BackoffCheckpoint>,
     /// Other saved state of each group.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub groups: BTreeMap<Group, GroupMemory>,
+    pub groups: BTreeMap<Group, GroupCheckpoint>,
     /// Set while the fleet is suspended for being idle (COST). Holds its non-zero targets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub asleep: Option<BTreeMap<Group, u64>>,
@@ -221,7 +221,7 @@ pub struct Memory {
     pub counted: Option<u64>,
 }
 
-impl Memory {
+impl Checkpoint {
     /// Returns a copy with all ages cleared. Ages grow on every read, so they must be ignored when
     /// comparing checkpoints.
     pub(crate) fn without_ages(&self) -> Self {
@@ -241,7 +241,7 @@ impl Memory {
     }
 }
 
-impl Hash for Memory {
+impl Hash for Checkpoint {
     fn hash<H: Hasher>(&self, state: &mut H) {
         let first_fields = (&self.failures, self.halted);
         (first_fields, &self.startup_failures, &self.backoffs).hash(state);
@@ -258,10 +258,10 @@ impl Hash for Memory {
     }
 }
 
-/// The per-group part of [`Memory`]. To construct one, start from [`Default`].
+/// The per-group part of [`Checkpoint`]. To construct one, start from [`Default`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct GroupMemory {
+pub struct GroupCheckpoint {
     /// The hash of the template that `grant` applies to (MORE).
     #[serde(skip_serializing_if = "is_zero")]
     pub template: u64,
@@ -283,11 +283,11 @@ pub struct GroupMemory {
     pub rests: u64,
 }
 
-impl Hash for GroupMemory {
+impl Hash for GroupCheckpoint {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (self.template, self.grant, self.usage).hash(state);
         (self.lacks, self.rests).hash(state);
-        // Skip an empty field to keep the hash stable, as for `Memory`.
+        // Skip an empty field to keep the hash stable, as for `Checkpoint`.
         if self.largest > 0 {
             self.largest.hash(state);
         }
@@ -342,7 +342,7 @@ fn is_zero(number: &u64) -> bool {
 
 /// The state of a group's backoff (FAIL-2).
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
-pub struct BackoffMemory {
+pub struct BackoffCheckpoint {
     /// Milliseconds since the last probe was requested or, before the first probe, since the
     /// backoff began.
     pub since: u64,
@@ -709,3 +709,20 @@ pub enum Failure {
     #[error("the requested resource version has expired")]
     Expired,
 }
+
+// Old names. Enums are re-exported, because variants cannot be imported through a type alias.
+#[deprecated = "renamed to `DesiredGroup`"]
+#[doc(hidden)]
+pub type GroupWish = DesiredGroup;
+#[deprecated = "renamed to `Checkpoint`"]
+#[doc(hidden)]
+pub type Memory = Checkpoint;
+#[deprecated = "renamed to `GroupCheckpoint`"]
+#[doc(hidden)]
+pub type GroupMemory = GroupCheckpoint;
+#[deprecated = "renamed to `BackoffCheckpoint`"]
+#[doc(hidden)]
+pub type BackoffMemory = BackoffCheckpoint;
+#[deprecated = "renamed to `LeaseResult`"]
+#[doc(hidden)]
+pub use self::LeaseResult as LeaseNews;

@@ -13,6 +13,7 @@
 
 pub mod config;
 pub mod controller;
+mod deprecated;
 pub mod details;
 pub mod encoded;
 pub mod ends;

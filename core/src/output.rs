@@ -1,7 +1,7 @@
 //! The outputs of a controller: actions, requests, notices and the status.
 
 use crate::{
-    input::{Memory, Phase},
+    input::{Checkpoint, Phase},
     plan::{Finding, Status},
     types::{ActionId, ExecutorId, Group, Name, RequestId, Revision, Time, Uid},
 };
@@ -48,7 +48,7 @@ pub enum Output {
         request: RequestId,
     },
     /// Acquire, renew or release the fleet's Lease.
-    Lease(LeaseWish),
+    Lease(LeaseOperation),
     /// A notification for the engine.
     Notice(Notice),
     /// The latest status. Emitted whenever the status or the set of
@@ -134,7 +134,7 @@ impl Action {
 
 /// A request for the fleet's Lease (LIVE-1).
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
-pub enum LeaseWish {
+pub enum LeaseOperation {
     /// Acquire the Lease if it is free or has expired.
     Take,
     /// Renew the Lease and store these values in it.
@@ -143,7 +143,7 @@ pub enum LeaseWish {
         /// was listed.
         incarnation: u32,
         /// The checkpoint for the next incarnation (LIVE-2), if it has changed.
-        memory: Option<Memory>,
+        memory: Option<Checkpoint>,
     },
     /// Release the Lease, so that the next controller can acquire it immediately.
     GiveUp,
@@ -384,3 +384,8 @@ impl Why {
         }
     }
 }
+
+// Old names. Enums are re-exported, because variants cannot be imported through a type alias.
+#[deprecated = "renamed to `LeaseOperation`"]
+#[doc(hidden)]
+pub use self::LeaseOperation as LeaseWish;

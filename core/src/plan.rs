@@ -225,14 +225,14 @@ pub struct InUse {
     /// Since when the previous template has been skipped.
     pub since: Time,
     /// Why the previous template is skipped.
-    pub why: Lack,
+    pub why: FallbackReason,
 }
 
 /// Why a template is skipped in favor of a fallback (NEXT).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
-pub enum Lack {
+pub enum FallbackReason {
     /// An executor created from the template stayed unscheduled for too long.
     NoNode,
     /// The template's executors were preempted, evicted or lost with their nodes, and so were their
@@ -307,3 +307,8 @@ pub enum Class {
     /// The pod finished successfully.
     Succeeded,
 }
+
+// Old names. Enums are re-exported, because variants cannot be imported through a type alias.
+#[deprecated = "renamed to `FallbackReason`"]
+#[doc(hidden)]
+pub use self::FallbackReason as Lack;

@@ -223,12 +223,12 @@ impl fmt::Display for ExecutorId {
     "{0:?} is not a valid executor id: expected incarnation-sequence, both from 1 to 2^30, such \
      as 2-17"
 )]
-pub struct NoExecutorId(String);
+pub struct ParseExecutorIdError(String);
 
 impl FromStr for ExecutorId {
-    type Err = NoExecutorId;
+    type Err = ParseExecutorIdError;
 
-    fn from_str(text: &str) -> Result<Self, NoExecutorId> {
+    fn from_str(text: &str) -> Result<Self, ParseExecutorIdError> {
         // This is a hot path: every watch event has an id to parse.
         let dash = text.bytes().position(|byte| byte == b'-');
         let id = dash.and_then(|dash| {
@@ -237,7 +237,7 @@ impl FromStr for ExecutorId {
                 id_part(&text[dash + 1..])?,
             ))
         });
-        id.ok_or_else(|| NoExecutorId(text.to_owned()))
+        id.ok_or_else(|| ParseExecutorIdError(text.to_owned()))
     }
 }
 
@@ -262,7 +262,7 @@ impl<'de> Deserialize<'de> for ExecutorId {
         let parts = text.split_once('-').and_then(|(incarnation, sequence)| {
             Some(Self::new(incarnation.parse().ok()?, sequence.parse().ok()?))
         });
-        parts.ok_or_else(|| D::Error::custom(NoExecutorId(text.into_owned())))
+        parts.ok_or_else(|| D::Error::custom(ParseExecutorIdError(text.into_owned())))
     }
 }
 
@@ -363,3 +363,8 @@ pub struct ActionId(pub u64);
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct RequestId(pub u64);
+
+// Old names.
+#[deprecated = "renamed to `ParseExecutorIdError`"]
+#[doc(hidden)]
+pub type NoExecutorId = ParseExecutorIdError;

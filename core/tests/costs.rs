@@ -3,7 +3,7 @@
 use crate::harness::{FIRST_EXECUTOR, Harness, lease_held_with, pod};
 use evenkeel_core::{
     Input, Span,
-    input::{EngineReport, LeaseNews, Memory, Phase, WatchEvent},
+    input::{Checkpoint, EngineReport, LeaseResult, Phase, WatchEvent},
     plan::Unmet,
 };
 use std::collections::BTreeMap;
@@ -41,10 +41,10 @@ fn idle_suspension_is_restored_from_checkpoint() {
         (saved_targets(2), false),
     ];
     for (round, (asleep, stays_suspended)) in (2..).zip(cases) {
-        harness.send(Input::Lease(LeaseNews::Lost));
-        let memory = Memory {
+        harness.send(Input::Lease(LeaseResult::Lost));
+        let memory = Checkpoint {
             asleep,
-            ..Memory::default()
+            ..Checkpoint::default()
         };
         harness.send(lease_held_with(2 * round, memory));
         assert_eq!(
@@ -77,7 +77,7 @@ fn price_change_does_not_affect_past_cost() {
     harness.advance(HOUR.0);
     assert_eq!(cost(&harness), Some(2_500_000));
     assert_eq!(
-        harness.controller.memory().groups["a"].usage.cost,
+        harness.controller.checkpoint().groups["a"].usage.cost,
         2_500_000
     );
     set_price(&mut harness, None);
@@ -91,7 +91,7 @@ fn usage_of_removed_groups_is_summed() {
     let mut harness = idle_fleet(None);
     harness.reconfigure(|config| config.costs.max_time = Some(HOUR));
     harness.advance(60_000);
-    let memory = harness.controller.memory();
+    let memory = harness.controller.checkpoint();
     assert_eq!(
         (memory.past.used, memory.groups["a"].usage.used),
         (0, 60_000)
@@ -102,7 +102,7 @@ fn usage_of_removed_groups_is_summed() {
         request: harness.watch,
         event: WatchEvent::Left(pod(FIRST_EXECUTOR, 20, Phase::Running)),
     });
-    let memory = harness.controller.memory();
+    let memory = harness.controller.checkpoint();
     assert_eq!((memory.past.used, memory.groups.len()), (60_000, 0));
     assert_eq!(memory.counted, Some(0));
 }

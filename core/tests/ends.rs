@@ -4,7 +4,7 @@
 use crate::harness::{FIRST_EXECUTOR, Harness, pod};
 use evenkeel_core::{
     ExecutorId, Input,
-    ends::{self, By, Example, Exit, Shows, TABLE, Told, When},
+    ends::{self, By, Example, Exit, ReportedAs, Shows, TABLE, When},
     input::{ContainerView, EngineReport, Phase, PodView},
     output::{Cause, Evidence, Notice, Output},
 };
@@ -81,7 +81,11 @@ fn each_example_maps_to_its_row_and_cause() {
     for (end, example) in ends::examples() {
         let (cause, evidence) = reported_loss(example);
         let name = end.name;
-        assert_eq!(cause.name(), cause_name(end.told), "{name}: {example:?}");
+        assert_eq!(
+            cause.name(),
+            cause_name(end.reported_as()),
+            "{name}: {example:?}"
+        );
         let failure = end.is_failure();
         assert!(
             failure.is_none_or(|failure| failure == cause.is_failure()),
@@ -130,18 +134,18 @@ fn pod_rejected_while_running_is_evicted() {
 
 /// Returns the name of the reported cause, or `completed` if the cause depends on the executor's
 /// history.
-fn cause_name(cause: Told) -> &'static str {
+fn cause_name(cause: ReportedAs) -> &'static str {
     match cause {
-        Told::Decision => "as decided",
-        Told::Report => "as reported",
-        Told::Completed(_) => "completed",
-        Told::AppFailed => "app_failed",
-        Told::OomKilled => "oom_killed",
-        Told::StartFailed(_) => "start_failed",
-        Told::Evicted => "evicted",
-        Told::Preempted => "preempted",
-        Told::NodeLost => "node_lost",
-        Told::DeletedByOther => "deleted_by_other",
+        ReportedAs::Decision => "as decided",
+        ReportedAs::Report => "as reported",
+        ReportedAs::Completed(_) => "completed",
+        ReportedAs::AppFailed => "app_failed",
+        ReportedAs::OomKilled => "oom_killed",
+        ReportedAs::StartFailed(_) => "start_failed",
+        ReportedAs::Evicted => "evicted",
+        ReportedAs::Preempted => "preempted",
+        ReportedAs::NodeLost => "node_lost",
+        ReportedAs::DeletedByOther => "deleted_by_other",
     }
 }
 
@@ -236,16 +240,16 @@ fn render_page() -> String {
             ("", shows) => shows,
             (when, _) => when.to_owned(),
         };
-        let failure = match (end.told, end.is_failure()) {
-            (Told::Completed(_), _) | (_, Some(false)) => "no",
+        let failure = match (end.reported_as(), end.is_failure()) {
+            (ReportedAs::Completed(_), _) | (_, Some(false)) => "no",
             (_, Some(true)) => "yes",
             (_, None) => "as decided",
         };
-        let reported_as = match end.told {
-            Told::Decision | Told::Report => cause_name(end.told).to_owned(),
+        let reported_as = match end.reported_as() {
+            ReportedAs::Decision | ReportedAs::Report => cause_name(end.reported_as()).to_owned(),
             reported_as => format!("`{}`", cause_name(reported_as)),
         };
-        let (name, by, meaning) = (end.name, end.by.says(), end.says);
+        let (name, by, meaning) = (end.name, end.by.description(), end.explanation());
         let _ = writeln!(
             page,
             "| `{name}` | {shows} | {by} | {reported_as} | {failure} | {meaning} |"

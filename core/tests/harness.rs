@@ -4,8 +4,8 @@ use evenkeel_core::{
     ActionId, Config, Controller, ExecutorId, Group, Input, Output, RequestId, Revision, Time, Uid,
     config::Claims,
     input::{
-        ClaimView, ContainerView, DesiredChange, Failure, GroupWish, Labels, LeaseNews, Listing,
-        Memory, Outcome, Phase, PodView, WatchEvent,
+        Checkpoint, ClaimView, ContainerView, DesiredChange, DesiredGroup, Failure, Labels,
+        LeaseResult, Listing, Outcome, Phase, PodView, WatchEvent,
     },
     output::{Action, Cause, Notice},
 };
@@ -51,12 +51,12 @@ pub fn enable_claims(config: &mut Config) {
 
 /// Returns the input that reports acquiring the lease as `incarnation`.
 pub fn lease_held(incarnation: u32) -> Input {
-    lease_held_with(incarnation, Memory::default())
+    lease_held_with(incarnation, Checkpoint::default())
 }
 
 /// Like `lease_held`, with the checkpoint that the previous holder saved.
-pub fn lease_held_with(incarnation: u32, memory: Memory) -> Input {
-    Input::Lease(LeaseNews::Held {
+pub fn lease_held_with(incarnation: u32, memory: Checkpoint) -> Input {
+    Input::Lease(LeaseResult::Held {
         incarnation,
         until: Time::NEVER,
         memory,
@@ -237,8 +237,8 @@ impl Harness {
 }
 
 /// Returns a desired state with the single group `a`, which has the given target and template hash.
-pub fn desired_groups(target: u64, template: u64) -> BTreeMap<Group, GroupWish> {
-    let spec = GroupWish {
+pub fn desired_groups(target: u64, template: u64) -> BTreeMap<Group, DesiredGroup> {
+    let spec = DesiredGroup {
         target,
         maximum: None,
         template,

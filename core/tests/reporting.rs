@@ -6,12 +6,12 @@ use crate::harness::{
 };
 use evenkeel_core::{
     Change, Config, ExecutorId, Input, Output, Span, Time, Uid,
-    config::{Minimum, TooMany},
+    config::{FailurePolicy, GangSize},
     input::{
-        EngineReport, GroupWish, KillReason, LeaseNews, Memory, Outcome, Phase, PodView, Refusal,
-        Shutdown, WatchEnd, WatchEvent,
+        Checkpoint, DesiredGroup, EngineReport, KillReason, LeaseResult, Outcome, Phase, PodView,
+        Refusal, Shutdown, WatchEnd, WatchEvent,
     },
-    output::{Action, Evidence, LeaseWish, Notice},
+    output::{Action, Evidence, LeaseOperation, Notice},
     plan::{Finding, Unmet},
     reconcile,
 };
@@ -153,7 +153,8 @@ fn retry_delays_are_jittered_by_seed() {
 }
 
 fn take_renewals(harness: &mut Harness) -> usize {
-    let is_renewal = |output: &Output| matches!(output, Output::Lease(LeaseWish::Renew { .. }));
+    let is_renewal =
+        |output: &Output| matches!(output, Output::Lease(LeaseOperation::Renew { .. }));
     harness
         .take_outputs()
         .iter()
@@ -164,7 +165,7 @@ fn take_renewals(harness: &mut Harness) -> usize {
 fn with_expiring_lease() -> Harness {
     let mut harness = Harness::start(0, Vec::new());
     let until = Time(15_000);
-    harness.send(Input::Lease(LeaseNews::Renewed { until }));
+    harness.send(Input::Lease(LeaseResult::Renewed { until }));
     harness.take_outputs();
     harness
 }
@@ -186,7 +187,7 @@ fn lease_is_renewed_every_third_of_its_duration() {
     // While a renewal is in flight, no second one is sent, however long it takes.
     harness.advance(1_000);
     assert_eq!(take_renewals(&mut harness), 0);
-    harness.send(Input::Lease(LeaseNews::HeldByOther));
+    harness.send(Input::Lease(LeaseResult::HeldByOther));
     harness.take_outputs();
     let (at, _) = harness
         .controller
@@ -204,7 +205,7 @@ fn slow_renewal_response_does_not_let_lease_expire() {
     harness.now = Time(14_999);
     harness.take_outputs();
     let until = Time(20_000);
-    harness.send(Input::Lease(LeaseNews::Renewed { until }));
+    harness.send(Input::Lease(LeaseResult::Renewed { until }));
     assert_eq!(
         take_renewals(&mut harness),
         1,
@@ -249,7 +250,7 @@ fn missing_lease_is_reported_for_any_target() {
         harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
         harness.send(Input::Engine(EngineReport::Registered(FIRST_EXECUTOR)));
         assert!(!has_unmet(&harness, Unmet::NoLease));
-        harness.send(Input::Lease(LeaseNews::Lost));
+        harness.send(Input::Lease(LeaseResult::Lost));
         harness.set_target(target);
         assert!(
             has_unmet(&harness, Unmet::NoLease),
@@ -264,7 +265,8 @@ fn missing_lease_is_reported_for_any_target() {
 #[test]
 fn back_off_policy_recovers_without_resume() {
     let back_off = |config: &mut Config| {
-        (config.failing.max_failures, config.failing.on_max_failures) = (Some(3), TooMany::BackOff);
+        (config.failing.max_failures, config.failing.on_max_failures) =
+            (Some(3), FailurePolicy::BackOff);
     };
     let refused = || Outcome::Refused(Refusal::Invalid("no".into()));
     let mut harness = Harness::with_config(back_off, 2, Vec::new());
@@ -286,12 +288,12 @@ fn back_off_policy_recovers_without_resume() {
 
     // A halt that an earlier incarnation saved under a different config is ignored.
     let mut harness = Harness::before_lease(back_off, 2);
-    let memory = Memory {
+    let memory = Checkpoint {
         halted: true,
-        ..Memory::default()
+        ..Checkpoint::default()
     };
     harness.send(lease_held_with(2, memory));
-    assert!(!harness.controller.memory().halted);
+    assert!(!harness.controller.checkpoint().halted);
 }
 
 /// LIVE-2: a group's startup failures and backoff are checkpointed when they change, and only then.
@@ -300,7 +302,7 @@ fn startup_failures_are_checkpointed_on_change() {
     let mut harness = with_expiring_lease();
     harness.advance(5_000);
     let until = Time(20_000);
-    harness.send(Input::Lease(LeaseNews::Renewed { until }));
+    harness.send(Input::Lease(LeaseResult::Renewed { until }));
     harness.take_outputs();
     harness.set_target(1);
     harness.respond_to_latest_create(Outcome::Refused(Refusal::Invalid("no".into())));
@@ -310,10 +312,10 @@ fn startup_failures_are_checkpointed_on_change() {
         .iter()
         .rev()
         .find_map(|output| match output {
-            Output::Lease(LeaseWish::Renew { memory, .. }) => Some(memory.clone()),
+            Output::Lease(LeaseOperation::Renew { memory, .. }) => Some(memory.clone()),
             _ => None,
         });
-    let memory: Memory = written
+    let memory: Checkpoint = written
         .flatten()
         .expect("the renewal should carry a checkpoint");
     assert_eq!(memory.startup_failures.len(), 1);
@@ -487,7 +489,7 @@ fn another_template_makes_executors_outdated() {
         0,
         "an unchanged template should replace nothing"
     );
-    let spec = GroupWish {
+    let spec = DesiredGroup {
         target: 1,
         maximum: None,
         template: 8,
@@ -504,7 +506,7 @@ fn requested_probe_is_checkpointed() {
     let early_backoff = |config: &mut Config| config.failing.backoff_after = 2;
     let mut harness = Harness::with_config(early_backoff, 0, Vec::new());
     let until = Time(1_000_000);
-    harness.send(Input::Lease(LeaseNews::Renewed { until }));
+    harness.send(Input::Lease(LeaseResult::Renewed { until }));
     harness.set_target(1);
     for _ in 0..2 {
         harness.respond_to_latest_create(Outcome::Refused(Refusal::Invalid("no".into())));
@@ -516,12 +518,12 @@ fn requested_probe_is_checkpointed() {
         harness.advance(5_000);
         let outputs = harness.take_outputs();
         let memory = outputs.iter().find_map(|output| match output {
-            Output::Lease(LeaseWish::Renew { memory, .. }) => Some(memory.clone()),
+            Output::Lease(LeaseOperation::Renew { memory, .. }) => Some(memory.clone()),
             _ => None,
         });
         let memory = memory.expect("the lease should be renewed every 5 s");
         written.push(memory.map(|memory| memory.backoffs["a"].probes));
-        harness.send(Input::Lease(LeaseNews::Renewed { until }));
+        harness.send(Input::Lease(LeaseResult::Renewed { until }));
     }
     let probe_counts: Vec<u32> = written.iter().flatten().copied().collect();
     assert_eq!(probe_counts, [0, 1], "{written:?}");
@@ -557,7 +559,7 @@ fn queue_admission_emits_a_status() {
 fn gang_cooldown_is_checkpointed_before_lease_release() {
     let within = Span::seconds(60);
     let gang = |config: &mut Config| {
-        config.other_groups.minimum = Some(Minimum {
+        config.other_groups.minimum = Some(GangSize {
             executors: 1,
             within,
         });
@@ -568,10 +570,10 @@ fn gang_cooldown_is_checkpointed_before_lease_release() {
     harness.respond_to_latest_create(done(0, None));
     harness.advance(within.0);
     harness.respond(done(0, None));
-    harness.send(Input::Lease(LeaseNews::Renewed { until }));
+    harness.send(Input::Lease(LeaseResult::Renewed { until }));
     harness.take_outputs();
     harness.change_desired(|change| change.shutdown = Some(Shutdown::Leave));
-    let take_lease_requests = |harness: &mut Harness| -> Vec<LeaseWish> {
+    let take_lease_requests = |harness: &mut Harness| -> Vec<LeaseOperation> {
         let outputs = harness.take_outputs().into_iter();
         let requests = outputs.filter_map(|output| match output {
             Output::Lease(request) => Some(request),
@@ -581,7 +583,7 @@ fn gang_cooldown_is_checkpointed_before_lease_release() {
     };
     let first = take_lease_requests(&mut harness);
     let [
-        LeaseWish::Renew {
+        LeaseOperation::Renew {
             memory: Some(memory),
             ..
         },
@@ -590,8 +592,8 @@ fn gang_cooldown_is_checkpointed_before_lease_release() {
         panic!("{first:?}");
     };
     assert_eq!(memory.groups["a"].rests, within.0);
-    harness.send(Input::Lease(LeaseNews::Renewed { until }));
-    assert_eq!(take_lease_requests(&mut harness), [LeaseWish::GiveUp]);
+    harness.send(Input::Lease(LeaseResult::Renewed { until }));
+    assert_eq!(take_lease_requests(&mut harness), [LeaseOperation::GiveUp]);
 }
 
 /// SHRINK-3: every registration with an unissued id is refused, but the number of findings for them

@@ -8,10 +8,10 @@ use evenkeel_core::{
     Config, ExecutorId, Input, Output, Revision, Span, Time,
     config::{EngineMode, Fallback},
     input::{
-        BackoffMemory, ClaimView, EngineReport, Failure, LeaseNews, Memory, Outcome, Phase,
-        PodView, Refusal, Shutdown, WatchEvent,
+        BackoffCheckpoint, Checkpoint, ClaimView, EngineReport, Failure, LeaseResult, Outcome,
+        Phase, PodView, Refusal, Shutdown, WatchEvent,
     },
-    output::{Action, LeaseWish, Notice},
+    output::{Action, LeaseOperation, Notice},
     plan::{Finding, Unmet},
 };
 use std::collections::BTreeMap;
@@ -146,7 +146,11 @@ fn shutdown_does_not_wait_for_terminating_claims() {
         .retain(|output| matches!(output, Output::List { .. }));
     let deleting = claim("demo-claim-2-1", 10, true);
     harness.list_with(21, Vec::new(), vec![deleting]);
-    assert!(harness.outputs.contains(&Output::Lease(LeaseWish::Remove)));
+    assert!(
+        harness
+            .outputs
+            .contains(&Output::Lease(LeaseOperation::Remove))
+    );
 }
 
 /// CLAIM: a list that was requested before claims were enabled has no information about them, so a
@@ -299,7 +303,7 @@ fn removed_group_retains_only_its_name() {
         request: harness.watch,
         event: WatchEvent::Left(pod(FIRST_EXECUTOR, 13, Phase::Failed)),
     });
-    assert!(harness.controller.memory().backoffs.contains_key("a"));
+    assert!(harness.controller.checkpoint().backoffs.contains_key("a"));
     harness.take_outputs();
     harness.advance(3_600_000);
     harness.advance(1);
@@ -308,7 +312,7 @@ fn removed_group_retains_only_its_name() {
         until: None,
     };
     assert!(harness.outputs.contains(&Output::Notice(backoff_ended)));
-    assert_eq!(harness.controller.memory(), Memory::default());
+    assert_eq!(harness.controller.checkpoint(), Checkpoint::default());
     let snapshot =
         serde_json::to_value(harness.controller.snapshot()).expect("the snapshot should serialize");
     assert_eq!(snapshot["groups"], serde_json::json!({}));
@@ -398,39 +402,39 @@ fn reacquiring_lease_restores_latest_checkpoint() {
     harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
     harness.advance(60_000);
     harness.observe(pod(FIRST_EXECUTOR, 13, Phase::Failed));
-    let own = harness.controller.memory();
+    let own = harness.controller.checkpoint();
     assert_eq!(
         (own.failures.len(), own.groups["a"].usage.used),
         (1, 120_000)
     );
-    let reacquire = |harness: &mut Harness, incarnation, memory: &Memory| {
-        harness.send(Input::Lease(LeaseNews::Lost));
+    let reacquire = |harness: &mut Harness, incarnation, memory: &Checkpoint| {
+        harness.send(Input::Lease(LeaseResult::Lost));
         harness.take_outputs();
         harness.send(lease_held_with(incarnation, memory.clone()));
-        harness.controller.memory()
+        harness.controller.checkpoint()
     };
     // No other driver has been leader in between, or it saved no checkpoint.
     for incarnation in [3, 5] {
         assert_eq!(
-            reacquire(&mut harness, incarnation, &Memory::default()),
+            reacquire(&mut harness, incarnation, &Checkpoint::default()),
             own
         );
     }
     // The other driver recorded more usage and more failures, halted the fleet, and entered
     // backoff.
-    let backoff = BackoffMemory {
+    let backoff = BackoffCheckpoint {
         since: 1000,
         probes: 3,
         probe: None,
     };
-    let mut other_checkpoint = Memory {
+    let mut other_checkpoint = Checkpoint {
         failures: vec![("a".into(), 3000), ("a".into(), 2000)],
         halted: true,
         backoffs: BTreeMap::from([("a".into(), backoff)]),
         counted: Some(10_000),
         ..own.clone()
     };
-    let used = |memory: &mut Memory, used| {
+    let used = |memory: &mut Checkpoint, used| {
         let group = memory
             .groups
             .get_mut("a")
@@ -445,7 +449,7 @@ fn reacquiring_lease_restores_latest_checkpoint() {
     assert_eq!(known, other_checkpoint);
     assert!(harness.outputs.contains(&Output::Notice(Notice::Halted)));
     // Another driver has resumed the fleet in the meantime.
-    let resumed = reacquire(&mut harness, 9, &Memory::default());
+    let resumed = reacquire(&mut harness, 9, &Checkpoint::default());
     assert!(!resumed.halted && resumed.failures.is_empty() && resumed.backoffs.is_empty());
 }
 
@@ -456,8 +460,8 @@ fn healthy_probe_ends_restored_backoff() {
     let mut harness = Harness::with_config(|_| (), 1, vec![pod(OLD, 5, Phase::Running)]);
     harness.send(Input::Engine(EngineReport::Registered(OLD)));
     harness.advance(20_000);
-    harness.send(Input::Lease(LeaseNews::Lost));
-    let probed_by = |probe| BackoffMemory {
+    harness.send(Input::Lease(LeaseResult::Lost));
+    let probed_by = |probe| BackoffCheckpoint {
         since: 1000,
         probes: 1,
         probe: Some(probe),
@@ -469,12 +473,12 @@ fn healthy_probe_ends_restored_backoff() {
     });
     let backoffs =
         [("a", OLD), ("b", FIRST_EXECUTOR)].map(|(group, id)| (group.into(), probed_by(id)));
-    let memory = Memory {
+    let memory = Checkpoint {
         backoffs: backoffs.into(),
-        ..Memory::default()
+        ..Checkpoint::default()
     };
     harness.send(lease_held_with(4, memory));
-    let backoffs = harness.controller.memory().backoffs;
+    let backoffs = harness.controller.checkpoint().backoffs;
     assert_eq!(backoffs.into_keys().collect::<Vec<_>>(), ["b".into()]);
 }
 
@@ -494,7 +498,7 @@ fn failed_initial_list_is_retried() {
 fn shutdown_waits_for_the_lease() {
     let mut harness = Harness::before_lease(|_| (), 1);
     harness.change_desired(|change| change.shutdown = Some(Shutdown::Delete));
-    harness.send(Input::Lease(LeaseNews::Failed(Failure::TimedOut)));
+    harness.send(Input::Lease(LeaseResult::Failed(Failure::TimedOut)));
     assert!(!harness.outputs.contains(&Output::Finished));
     harness.send(lease_held(2));
     harness.list(10, vec![pod(OLD, 5, Phase::Running)]);
@@ -505,9 +509,9 @@ fn shutdown_waits_for_the_lease() {
 #[test]
 fn maximum_incarnation_and_time_do_not_panic() {
     let mut harness = Harness::before_lease(|_| (), 1);
-    let memory = Memory {
+    let memory = Checkpoint {
         failures: vec![("a".into(), 5)],
-        ..Memory::default()
+        ..Checkpoint::default()
     };
     for _ in 0..2 {
         harness.send(lease_held_with(u32::MAX, memory.clone()));

@@ -4,7 +4,7 @@
 use crate::test_case::Kind;
 use evenkeel::core::{
     Input, Output, Span, Time,
-    input::{LeaseNews, Memory},
+    input::{Checkpoint, LeaseResult},
     output::{Cause, Notice, Why},
     plan::{Finding, Status, Unmet},
 };
@@ -127,8 +127,8 @@ impl Coverage {
         if is_stale {
             self.record_rule(now, Rule::See2);
         }
-        if let Input::Lease(LeaseNews::Held { memory, .. }) = input
-            && *memory != Memory::default()
+        if let Input::Lease(LeaseResult::Held { memory, .. }) = input
+            && *memory != Checkpoint::default()
         {
             self.record_rule(now, Rule::Live2);
         }

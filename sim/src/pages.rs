@@ -7,7 +7,7 @@ use crate::{
 };
 use evenkeel::{
     core::{Span, Time, flight::Head},
-    page::{self, Builder, Page, Source, Standing},
+    page::{self, Builder, Page, Source, VerdictKind},
 };
 
 /// Builds the report for a completed run. `expected` is the violation that the test case file
@@ -88,15 +88,15 @@ fn verdict(expected: Option<&ExpectedViolation>, result: &RunResult) -> page::Ve
     };
     let (outcome, message) = match (expected.filter(|_| !same), found) {
         (Some(expected), _) => (
-            Standing::Differs,
+            VerdictKind::Differs,
             format!(
                 "{message}. The test case expects a violation of {} at {} ms, but this version \
                  does not reproduce it",
                 expected.invariant, expected.at.0
             ),
         ),
-        (None, Some(_)) => (Standing::Broken, message),
-        (None, None) => (Standing::Well, message),
+        (None, Some(_)) => (VerdictKind::Broken, message),
+        (None, None) => (VerdictKind::Well, message),
     };
     page::Verdict {
         standing: outcome,

@@ -6,9 +6,9 @@ use evenkeel::{
     core::{
         Config, Name, Span,
         config::{Fallback, GroupConfig},
-        input::GroupWish,
+        input::DesiredGroup,
     },
-    fake::{Disruption, Weather, WorldConfig},
+    fake::{Disruption, FaultProfile, WorldConfig},
     template::Templates,
 };
 use evenkeel_sim::{
@@ -62,7 +62,7 @@ fn setup() -> Setup {
         groups: BTreeMap::from([("a".into(), group)]),
         ..evenkeel::defaults::config()
     };
-    let spec = GroupWish {
+    let spec = DesiredGroup {
         target: TARGET,
         maximum: None,
         template: primary,
@@ -75,13 +75,10 @@ fn setup() -> Setup {
         versions: BTreeMap::new(),
         lease: true,
         owner: false,
-        world: WorldConfig {
-            weather: Weather {
-                nodes: NODES,
-                ..Weather::default()
-            },
-            ..WorldConfig::default()
-        },
+        world: WorldConfig::default().with_fault_profile(FaultProfile {
+            nodes: NODES,
+            ..FaultProfile::default()
+        }),
     }
 }
 

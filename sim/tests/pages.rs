@@ -1,6 +1,6 @@
 //! Checks that the HTML report of a test case matches what was recorded.
 
-use evenkeel::page::{Kind, Page, Standing, State};
+use evenkeel::page::{Kind, Page, State, VerdictKind};
 use evenkeel_sim::{
     generate::{self, Mix, Size},
     pages,
@@ -25,7 +25,7 @@ fn page(case: &TestCase, expected: Option<&ExpectedViolation>) -> Page {
 fn report_shows_executors_faults_and_heal_time() {
     let case = read_corpus_case("resize-seen-before-its-unclear-answer.yaml");
     let page = page(&case, None);
-    assert_eq!(page.verdict.standing, Standing::Well);
+    assert_eq!(page.verdict.standing, VerdictKind::Well);
     let groups: Vec<&str> = page.groups.iter().map(|group| &*group.name).collect();
     assert_eq!(groups, ["a", "b"]);
     let (targets, counting): (Vec<u64>, Vec<u64>) = page
@@ -138,7 +138,7 @@ fn report_flags_mismatch_with_recorded_violation() {
         what: "made up".to_owned(),
     };
     let page = page(&case, Some(&expected));
-    assert_eq!(page.verdict.standing, Standing::Differs);
+    assert_eq!(page.verdict.standing, VerdictKind::Differs);
     assert!(page.verdict.says.contains("S4"), "{:?}", page.verdict);
 }
 

@@ -5,9 +5,9 @@ use evenkeel::{
     core::{
         Config, Span,
         config::{Claims, EngineMode},
-        input::{DesiredChange, GroupWish, Shutdown},
+        input::{DesiredChange, DesiredGroup, Shutdown},
     },
-    fake::{Weather, WorldConfig},
+    fake::{FaultProfile, WorldConfig},
     template::Templates,
 };
 use evenkeel_sim::{
@@ -17,7 +17,7 @@ use evenkeel_sim::{
 use std::collections::{BTreeMap, BTreeSet};
 
 fn setup(seed: u64, engine: EngineMode, targets: &[(&str, u64)]) -> Setup {
-    let weather: Weather = serde_json::from_value(serde_json::json!({
+    let profile: FaultProfile = serde_json::from_value(serde_json::json!({
         "seed": seed, "crash_rate": "6/min", "node_loss": "12/h", "evictions": "30/h", "slow_start": 10,
         "api_errors": 6, "api_latency": "15ms", "watch_drops": "3/min", "expiries": "1/min",
     }))
@@ -30,7 +30,7 @@ fn setup(seed: u64, engine: EngineMode, targets: &[(&str, u64)]) -> Setup {
         let template = templates.insert(*group, template.clone());
         group_specs.insert(
             (*group).into(),
-            GroupWish {
+            DesiredGroup {
                 target: *target,
                 maximum: None,
                 template,
@@ -43,10 +43,7 @@ fn setup(seed: u64, engine: EngineMode, targets: &[(&str, u64)]) -> Setup {
     };
     config.engine = engine;
     config.failing.max_failures = Some(1_000_000);
-    let world = WorldConfig {
-        weather,
-        ..WorldConfig::default()
-    };
+    let world = WorldConfig::default().with_fault_profile(profile);
     Setup {
         fleet: "sim".into(),
         config,
@@ -91,7 +88,7 @@ fn run_with_faults(seed: u64, engine: EngineMode) {
         sim.crash();
     }
     sim.run(Span::seconds(300));
-    sim.world().set_weather(Weather::default());
+    sim.world().set_fault_profile(FaultProfile::default());
     sim.run(Span::seconds(900));
     let report = sim.report();
     assert!(report.status.at_target, "seed {seed}: {report:#?}");
@@ -124,7 +121,7 @@ fn run_with_faults_and_claims(seed: u64, wait: bool) {
         sim.crash();
     }
     sim.run(Span::seconds(300));
-    sim.world().set_weather(Weather::default());
+    sim.world().set_fault_profile(FaultProfile::default());
     sim.run(Span::seconds(900));
     let report = sim.report();
     assert!(report.status.at_target, "seed {seed}: {report:#?}");

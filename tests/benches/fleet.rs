@@ -3,8 +3,8 @@
 use evenkeel::core::{
     ActionId, Config, Controller, ExecutorId, Group, Input, Output, RequestId, Revision, Time, Uid,
     input::{
-        ClaimView, ContainerView, DesiredChange, EngineReport, GroupWish, Labels, LeaseNews,
-        Listing, Memory, MemoryView, Outcome, Phase, PodView, WatchEvent,
+        Checkpoint, ClaimView, ContainerView, DesiredChange, DesiredGroup, EngineReport, Labels,
+        LeaseResult, Listing, MemoryView, Outcome, Phase, PodView, WatchEvent,
     },
     output::Action,
 };
@@ -105,10 +105,10 @@ impl Fleet {
             whole: Some(group_specs(target)),
             ..DesiredChange::default()
         }));
-        fleet.handle(Input::Lease(LeaseNews::Held {
+        fleet.handle(Input::Lease(LeaseResult::Held {
             incarnation,
             until: Time::NEVER,
-            memory: Memory::default(),
+            memory: Checkpoint::default(),
         }));
         fleet
     }
@@ -236,8 +236,8 @@ pub fn set_target(target: u32) -> Input {
     })
 }
 
-fn group_specs(target: u32) -> BTreeMap<Group, GroupWish> {
-    let spec = GroupWish {
+fn group_specs(target: u32) -> BTreeMap<Group, DesiredGroup> {
+    let spec = DesiredGroup {
         target: u64::from(target),
         maximum: None,
         template: TEMPLATE,

@@ -43,12 +43,12 @@ struct BenchFleet {
 
 impl BenchFleet {
     fn start(file: &FleetFile, cluster: FakeCluster, target: u64) -> Result<Self, Box<dyn Error>> {
-        let mut specs = file.wishes();
+        let mut specs = file.desired_groups();
         for spec in specs.values_mut() {
             spec.target = target;
         }
         let running = Fleet::builder(cluster.fleet())
-            .wish(specs)
+            .desired_groups(specs)
             .templates(file.templates())
             .config(file.config.clone())
             .start(Arc::new(cluster.clone()))?;
@@ -114,13 +114,10 @@ async fn main() -> Result<(), Box<dyn Error>> {
         env!("CARGO_MANIFEST_DIR"),
         "/../examples/churn.yaml"
     ));
-    let mut file = file::read(path)?;
-    let mut fault_profile = file.weather.take().unwrap_or_default();
+    let file = file::read(path)?;
+    let mut fault_profile = file.fault_profile().cloned().unwrap_or_default();
     fault_profile.crash_rate = Rate::per_minute(args.executors / 100);
-    let world = World::new(WorldConfig {
-        weather: fault_profile,
-        ..WorldConfig::default()
-    });
+    let world = World::new(WorldConfig::default().with_fault_profile(fault_profile));
     let cluster = FakeCluster::new(world, &file.fleet);
     let (real_start, virtual_start) = (std::time::Instant::now(), Instant::now());
     let target = u64::from(args.executors / args.fleets);

@@ -9,7 +9,7 @@ use evenkeel::{
         output::{Cause, Notice},
         plan::Unmet,
     },
-    kube::{KubeCluster, Pace, Reporter},
+    kube::{EventIntervals, KubeCluster, Reporter},
     port::Cluster,
 };
 use std::{
@@ -48,7 +48,11 @@ impl Engine {
     /// # Panics
     /// Panics if the fleet cannot be started.
     #[must_use]
-    pub fn start_with_events(builder: FleetBuilder, cluster: KubeCluster, pace: Pace) -> Self {
+    pub fn start_with_events(
+        builder: FleetBuilder,
+        cluster: KubeCluster,
+        pace: EventIntervals,
+    ) -> Self {
         let cluster = Arc::new(cluster);
         let running = builder.start(cluster.clone()).expect("the fleet starts");
         let reporter = Reporter::start(cluster, None, &running.handle, pace);
@@ -151,10 +155,10 @@ async fn run(mut running: Running, mut reporter: Option<Reporter>, received: Arc
                 Some(event) => event,
                 None => break,
             },
-            Some(reason) = async { reporter.as_mut()?.trouble().await } => Event::Trouble(reason.into()),
+            Some(reason) = async { reporter.as_mut()?.next_warning().await } => Event::Trouble(reason.into()),
         };
         if let Some(reporter) = &reporter {
-            reporter.tell(&event);
+            reporter.observe(&event);
         }
         let notice = match event {
             Event::Notice(notice) => notice,

@@ -8,9 +8,9 @@ use evenkeel::{
         config::EngineMode,
         input::{Failure, Outcome, Refusal, WatchEnd},
     },
-    kube::{ConnectError, KubeCluster, KubeOptions, OwnerError, lacks},
-    port::{Cluster, LeaseError, LeaseRequest, LeaseSpec, ListWish, Request},
-    template::{Place, PodTemplate, ShortTemplate},
+    kube::{ConnectError, KubeCluster, KubeOptions, OwnerError, missing_features},
+    port::{Cluster, LeaseError, LeaseRequest, LeaseSpec, ListParams, Request},
+    template::{PodContext, PodTemplate, ShortTemplate},
 };
 use evenkeel_tests::{
     control_plane::{Admin, ControlPlane, assets, should_skip, should_skip_without_kubectl},
@@ -305,7 +305,7 @@ async fn dry_run(plane: &ControlPlane) {
         image: "registry.example/worker:1".to_owned(),
         ..ShortTemplate::default()
     };
-    let context = Place {
+    let context = PodContext {
         fleet: "demo".into(),
         group: "a".into(),
         owner: None,
@@ -353,7 +353,7 @@ async fn dry_run(plane: &ControlPlane) {
             "{refusals:?} {warnings:?}"
         );
         assert_eq!((refusals.len(), warnings.len()), expected);
-        let listing = cluster.list(ListWish::default()).await.expect("a list");
+        let listing = cluster.list(ListParams::default()).await.expect("a list");
         assert_eq!(listing.pods, [], "a dry run creates nothing");
     }
     let user = connect(plane.kubeconfig_for("nobody-much")).await;
@@ -385,7 +385,7 @@ async fn namespaces(plane: &ControlPlane) {
     let lease = cluster(plane, "no-such").lease(lease).await;
     let missing = LeaseError::Failed(Failure::Server(404));
     assert_eq!(lease, Err(missing), "no lease can be created either");
-    let listing = cluster(plane, "no-such").list(ListWish::default()).await;
+    let listing = cluster(plane, "no-such").list(ListParams::default()).await;
     assert!(listing.expect("an empty list").pods.is_empty());
 }
 
@@ -410,7 +410,7 @@ async fn permissions(plane: &ControlPlane) {
         "cannot create resource",
     );
     assert_eq!(
-        cluster.list(ListWish::default()).await,
+        cluster.list(ListParams::default()).await,
         Err(Failure::Forbidden)
     );
     let claim = Request::CreateClaim {
@@ -464,7 +464,7 @@ async fn version(plane: &ControlPlane) {
     let version = cluster.probe().await.expect("a version");
     let (mut config, group) = (evenkeel::defaults::config(), Group::from("a"));
     config.engine = EngineMode::None;
-    let context = Place {
+    let context = PodContext {
         fleet: "demo".into(),
         group: group.clone(),
         owner: None,
@@ -476,7 +476,7 @@ async fn version(plane: &ControlPlane) {
         pod["spec"][field] = value;
         let template = json!({"spec": pod["spec"]});
         let template = PodTemplate::from_value(template).expect("a valid template");
-        let unsupported = lacks(&version, &config, [(&group, &template)]);
+        let unsupported = missing_features(&version, &config, [(&group, &template)]);
         (template, unsupported)
     };
     for (field, value) in [
@@ -510,7 +510,7 @@ async fn version(plane: &ControlPlane) {
         assert!(matches!(created, Outcome::Done { .. }), "{created:?}");
         let bound = admin.bind("version", &name, "of-a-zone").await;
         bound.expect("bound");
-        cluster.list(ListWish::default()).await.expect("a list");
+        cluster.list(ListParams::default()).await.expect("a list");
         if cluster.zone_of("of-a-zone").is_some() {
             break;
         }
@@ -543,7 +543,7 @@ async fn credential_reload(plane: &ControlPlane) {
     let refused = Outcome::Refused(Refusal::Unauthorized);
     assert_eq!(create(&cluster, &pod("anew")).await, refused);
     assert_eq!(
-        cluster.list(ListWish::default()).await,
+        cluster.list(ListParams::default()).await,
         Err(Failure::Unauthorized)
     );
     // The user logs in again, and the driver is not restarted.
@@ -628,7 +628,7 @@ async fn kubeconfigs(plane: &ControlPlane) {
                 ..KubeOptions::default()
             };
             if let Ok(cluster) = KubeCluster::connect(&options, &format!("n{number}n")).await {
-                let _ = cluster.list(ListWish::default()).await;
+                let _ = cluster.list(ListParams::default()).await;
             }
         }
         dirs.push(dir);
@@ -798,7 +798,7 @@ async fn headers(plane: &ControlPlane) {
             .sum()
     };
     let before = listed_bytes().await;
-    let list = cluster.list(ListWish::default()).await.expect("a list");
+    let list = cluster.list(ListParams::default()).await.expect("a list");
     assert_eq!(list.pods.len(), PODS);
     // The server records the size after it has sent the response.
     wait_until("the list is counted", Duration::from_secs(30), async || {
@@ -820,7 +820,7 @@ async fn counts(plane: &ControlPlane) {
     create(&cluster, &pod("a")).await;
     create(&cluster, &pod("a")).await;
     create(&cluster, &pod("No_Name")).await;
-    cluster.list(ListWish::default()).await.expect("a list");
+    cluster.list(ListParams::default()).await.expect("a list");
     let name = "a".into();
     let (uid, revision) = (None, None);
     let request = Request::Delete {

@@ -14,7 +14,7 @@ pub struct Quantity {
     "{0:?} is not a valid quantity; expected a number with an optional unit, such as 500m, 2 or \
      1Gi"
 )]
-pub struct NoQuantity(String);
+pub struct ParseQuantityError(String);
 
 const NANO: i128 = 1_000_000_000;
 /// Decimal suffixes, starting at a billionth. Each is 1000 times the previous one.
@@ -66,7 +66,7 @@ impl Quantity {
 ///
 /// # Errors
 /// `text` is not a valid quantity.
-pub fn canonical(text: &str) -> Result<String, NoQuantity> {
+pub fn canonical(text: &str) -> Result<String, ParseQuantityError> {
     let Quantity { nano } = text.parse()?;
     if text.ends_with('i') && nano.abs() >= 1024 * NANO && nano % NANO == 0 {
         let sign = if nano < 0 { "-" } else { "" };
@@ -95,10 +95,10 @@ pub fn binary(bytes: u64) -> String {
 }
 
 impl FromStr for Quantity {
-    type Err = NoQuantity;
+    type Err = ParseQuantityError;
 
-    fn from_str(text: &str) -> Result<Self, NoQuantity> {
-        parse(text).ok_or_else(|| NoQuantity(text.to_owned()))
+    fn from_str(text: &str) -> Result<Self, ParseQuantityError> {
+        parse(text).ok_or_else(|| ParseQuantityError(text.to_owned()))
     }
 }
 
@@ -163,6 +163,11 @@ fn scale(unit: &str) -> Option<(i128, i32)> {
     // Larger exponents could not be represented anyway.
     (-64..=64).contains(&exponent).then_some((1, exponent))
 }
+
+// Old names.
+#[deprecated = "renamed to `ParseQuantityError`"]
+#[doc(hidden)]
+pub type NoQuantity = ParseQuantityError;
 
 #[cfg(test)]
 mod tests {

@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 /// Why a pod cannot be converted to a view. The API server never sends such pods, but a proxy
 /// might.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NoView {
+pub enum ViewError {
     /// The pod has no name.
     #[error("the pod has no name")]
     Nameless,
@@ -31,18 +31,18 @@ pub enum NoView {
 
 /// Converts `pod` to the view that `fleet` stores. `server_now` is the current time on the server's
 /// clock.
-pub fn view(pod: &Pod, fleet: &str, server_now: Timestamp) -> Result<PodView, NoView> {
+pub fn view(pod: &Pod, fleet: &str, server_now: Timestamp) -> Result<PodView, ViewError> {
     let meta = &pod.metadata;
     if meta.name.is_empty() {
-        return Err(NoView::Nameless);
+        return Err(ViewError::Nameless);
     }
     if meta.uid.is_empty() {
-        return Err(NoView::NoUid(meta.name.clone()));
+        return Err(ViewError::NoUid(meta.name.clone()));
     }
     let revision = meta
         .resource_version
         .parse::<Revision>()
-        .map_err(|_| NoView::NoRevision(meta.name.clone(), meta.resource_version.clone()))?;
+        .map_err(|_| ViewError::NoRevision(meta.name.clone(), meta.resource_version.clone()))?;
     let containers = statuses_main_first(pod);
     let main = containers.first().filter(|(_, is_main)| *is_main);
     let main = main.map(|(status, _)| *status);
@@ -361,6 +361,11 @@ fn termination_message(status: &ContainerStatus) -> Option<Name> {
 fn non_empty_name(text: Option<&str>) -> Option<Name> {
     text.filter(|text| !text.is_empty()).map(Name::from)
 }
+
+// Old names. Enums are re-exported, because variants cannot be imported through a type alias.
+#[deprecated = "renamed to `ViewError`"]
+#[doc(hidden)]
+pub use self::ViewError as NoView;
 
 #[cfg(test)]
 mod tests {

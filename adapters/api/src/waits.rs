@@ -19,14 +19,14 @@ pub const LONGEST: usize = 240;
 
 /// The reason why a pod is not running.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Waits {
+pub struct PendingReason {
     /// Whether the pod has not been assigned to a node yet.
     pub unscheduled: bool,
     /// A message based on what the cluster reported, without a final period.
     pub says: String,
 }
 
-impl Waits {
+impl PendingReason {
     /// Returns `true` if the pod is only waiting for an image pull, which is not an error and may
     /// take long.
     #[must_use]
@@ -45,7 +45,7 @@ impl Waits {
 /// Returns why `pod` is not running, according to its status. Pod-specific details such as its name
 /// are removed, so that pods with the same problem get the same message.
 #[must_use]
-pub fn of_status(pod: &Pod) -> Option<Waits> {
+pub fn of_status(pod: &Pod) -> Option<PendingReason> {
     let pod_name = pod.metadata.name.as_str();
     let status = &pod.status;
     if let Some(condition) = unscheduled_condition(pod)
@@ -55,7 +55,7 @@ pub fn of_status(pod: &Pod) -> Option<Waits> {
             true => queued_message(pod),
             false => scheduler_message(message),
         };
-        return Some(Waits {
+        return Some(PendingReason {
             unscheduled: true,
             says: message,
         });
@@ -67,7 +67,7 @@ pub fn of_status(pod: &Pod) -> Option<Waits> {
         let message = message.strip_prefix("Pod was rejected: ");
         let message = message.or(status.message.as_deref()).unwrap_or_default();
         let message = format!("rejected by the node: {message} ({reason})");
-        return Some(Waits::scheduled(normalize(&message, pod_name)));
+        return Some(PendingReason::scheduled(normalize(&message, pod_name)));
     }
     let containers = statuses_main_first(pod);
     let has_started = |status: &ContainerStatus| {
@@ -102,7 +102,8 @@ pub fn of_status(pod: &Pod) -> Option<Waits> {
     if messages.is_empty() {
         messages.extend(pulling_container(pod).map(|container| pulling_message(pod, container)));
     }
-    (!messages.is_empty()).then(|| Waits::scheduled(normalize(&messages.join("; "), pod_name)))
+    (!messages.is_empty())
+        .then(|| PendingReason::scheduled(normalize(&messages.join("; "), pod_name)))
 }
 
 /// Returns the message for a container whose image is being pulled.
@@ -303,7 +304,10 @@ pub struct PodEvent {
 /// Returns why `pod` is not running, according to its `Warning` Events, which must be ordered
 /// oldest first.
 #[must_use]
-pub fn of_events<'a>(pod: &str, events: impl IntoIterator<Item = &'a PodEvent>) -> Option<Waits> {
+pub fn of_events<'a>(
+    pod: &str,
+    events: impl IntoIterator<Item = &'a PodEvent>,
+) -> Option<PendingReason> {
     // These Events only summarize others or repeat the pod's status.
     let is_generic = |event: &PodEvent| {
         matches!(&*event.reason, "Failed" | "BackOff" | "FailedScheduling")
@@ -321,14 +325,14 @@ pub fn of_events<'a>(pod: &str, events: impl IntoIterator<Item = &'a PodEvent>) 
         }
         None => format!("{note} ({reason})"),
     };
-    Some(Waits::scheduled(normalize(&message, pod)))
+    Some(PendingReason::scheduled(normalize(&message, pod)))
 }
 
 /// Returns a message that names the image being pulled, if `event` is a `Pulling` Event.
 #[must_use]
-pub fn of_pull(event: &PodEvent) -> Option<Waits> {
+pub fn of_pull(event: &PodEvent) -> Option<PendingReason> {
     let image = quoted(&event.note).filter(|_| event.reason == "Pulling")?;
-    Some(Waits::scheduled(truncate(&format!(
+    Some(PendingReason::scheduled(truncate(&format!(
         "image `{image}` {PULLING_SUFFIX}"
     ))))
 }
@@ -397,7 +401,7 @@ fn truncate(text: &str) -> String {
 /// is kept.
 #[derive(Debug, Default)]
 pub struct Known {
-    reasons: BTreeMap<String, Waits>,
+    reasons: BTreeMap<String, PendingReason>,
     /// Pods that are gone, oldest first. Their reasons are kept for a while, because callers may
     /// still ask for them.
     removed: VecDeque<String>,
@@ -481,10 +485,15 @@ impl Known {
 
     /// Returns why `pod` is not running, if known.
     #[must_use]
-    pub fn of(&self, pod: &str) -> Option<&Waits> {
+    pub fn of(&self, pod: &str) -> Option<&PendingReason> {
         self.reasons.get(pod)
     }
 }
+
+// Old names.
+#[deprecated = "renamed to `PendingReason`"]
+#[doc(hidden)]
+pub type Waits = PendingReason;
 
 #[cfg(test)]
 mod tests {

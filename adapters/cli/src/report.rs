@@ -5,7 +5,7 @@ use crate::{
     exit::{CliError, Exit},
     print, replay, stdio,
 };
-use evenkeel::page::{self, Page, Standing};
+use evenkeel::page::{self, Page, VerdictKind};
 use std::path::Path;
 
 /// Writes the report and prints a one-line summary.
@@ -25,8 +25,8 @@ pub fn report(args: &ReportArgs) -> Result<Exit, CliError> {
         None => write_page(&page, &args.flight.with_extension("html"))?,
     };
     Ok(match page.verdict.standing {
-        Standing::Well => exit,
-        Standing::Broken | Standing::Differs => Exit::Failed,
+        VerdictKind::Well => exit,
+        VerdictKind::Broken | VerdictKind::Differs => Exit::Failed,
     })
 }
 

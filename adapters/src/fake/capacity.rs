@@ -1,12 +1,12 @@
 //! A node's capacity and usage, and the runtime state of a pod.
 
-use super::{overrides::StartTrouble, placement::Placement};
+use super::{overrides::StartFault, placement::Placement};
 use evenkeel_core::{Name, Span, Time};
 use std::sync::Arc;
 
 /// A node's capacity, usage and health.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Room {
+pub struct NodeState {
     /// CPU capacity in millicores.
     pub cpu: u64,
     /// Memory capacity in bytes.
@@ -31,7 +31,7 @@ pub struct Room {
     pub(super) outage: u64,
 }
 
-impl Room {
+impl NodeState {
     /// Returns the scheduler's message for why the node cannot take the pod, or `None` if it can.
     pub(super) fn unfit_reason(&self, pod: &PodRuntime) -> Option<&'static str> {
         if self.unreachable {
@@ -75,7 +75,7 @@ pub(super) struct PodRuntime {
     pub failing_pulls: Option<u32>,
     pub pulls: u8,
     /// The fault that prevents the containers from being created, if any.
-    pub blocked: Option<StartTrouble>,
+    pub blocked: Option<StartFault>,
     /// The generation of the start fault that was last applied to the pod.
     pub start_fault_generation: u64,
 }

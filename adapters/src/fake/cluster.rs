@@ -6,11 +6,11 @@ use crate::{
         answer::{self, Write},
         pod::OwnerReference,
         view::resized,
-        waits::{self, Waits},
+        waits::{self, PendingReason},
     },
     lock::lock,
     port::{
-        Cluster, Lease, LeaseError, LeaseRequest, ListWish, LogError, LogText, LogWish, Request,
+        Cluster, Lease, LeaseError, LeaseRequest, ListParams, LogError, LogParams, LogText, Request,
     },
     store::{Store, results::done},
 };
@@ -183,7 +183,7 @@ impl Cluster for FakeCluster {
         Some("a fake cluster".to_owned())
     }
 
-    async fn list(&self, options: ListWish) -> Result<Listing, Failure> {
+    async fn list(&self, options: ListParams) -> Result<Listing, Failure> {
         let mut pages = Pages::new(&self.fleet, options);
         while !self.request(|world| pages.next(world)).await? {}
         pages.listing()
@@ -203,11 +203,11 @@ impl Cluster for FakeCluster {
     async fn execute(&self, request: Request) -> Outcome {
         let fleet = &*self.fleet;
         let outcome = self
-            .request(|world| world.send_effect(fleet, &request))
+            .request(|world| world.send_write(fleet, &request))
             .await;
         match outcome {
             Outcome::Exists(None) => {
-                self.request(|world| world.look_after(fleet, &request))
+                self.request(|world| world.resolve_conflict(fleet, &request))
                     .await
             }
             outcome => outcome,
@@ -253,11 +253,11 @@ impl Cluster for FakeCluster {
         self.world(|world| Some(world.nodes().get(node)?.zone.as_ref()?.to_string()))
     }
 
-    fn waits_for(&self, pod: &str) -> Option<Waits> {
+    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
         self.world(|world| waits::of_status(world.pod(pod)?))
     }
 
-    async fn log(&self, pod: &str, _: LogWish) -> Result<LogText, LogError> {
+    async fn log(&self, pod: &str, _: LogParams) -> Result<LogText, LogError> {
         if self.world(|world| world.pod(pod).is_none()) {
             return Err(LogError::Gone);
         }

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     api::{labels, pod::Pod},
-    port::ListWish,
+    port::ListParams,
     store::{Selector, results},
 };
 use evenkeel_core::{Revision, input::Listing};
@@ -47,7 +47,12 @@ impl World {
     /// if that revision is in the future or older than the history.
     ///
     /// No faults are injected. The request is counted and audited as a single list.
-    pub fn listing_at(&mut self, fleet: &str, options: ListWish, revision: u64) -> Option<Listing> {
+    pub fn listing_at(
+        &mut self,
+        fleet: &str,
+        options: ListParams,
+        revision: u64,
+    ) -> Option<Listing> {
         let selector = Selector::parse(&labels::selector(fleet, options.all)).ok()?;
         let pods = self.store.kept_at(revision)?;
         let claims = self.store.claims.at(revision).filter(|_| options.claims);

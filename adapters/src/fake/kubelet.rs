@@ -33,11 +33,11 @@ const REPORT_RETRY: Span = Span::seconds(10);
 
 impl World {
     pub(super) fn new_pod_runtime(&mut self, pod: &Pod, number: u64) -> PodRuntime {
-        let weather = &self.config.weather;
+        let profile = self.config.fault_profile();
         let rng = &mut self.rng.node;
-        let slow = rng.percent(weather.slow_start.get());
-        let start = rng.around(weather.start);
-        let bad_pulls = match rng.percent(weather.pull_errors.get()) {
+        let slow = rng.percent(profile.slow_start.get());
+        let start = rng.around(profile.start);
+        let bad_pulls = match rng.percent(profile.pull_errors.get()) {
             false => Some(0),
             true if rng.percent(50) => Some(1 + rng.below(3) as u32),
             true => None,
@@ -104,14 +104,13 @@ impl World {
                 let grace = meta.deletion_grace_period_seconds.unwrap_or(0);
                 until = now.after(Span::seconds(grace.unsigned_abs()));
             }
-            let first =
-                match runtime.stop_at {
-                    _ if is_finished(pod) => now,
-                    Some(planned) => planned,
-                    None => self.overrides.stopping.exit_time(until).unwrap_or_else(|| {
-                        now.after(self.rng.node.around(self.config.weather.stop))
-                    }),
-                };
+            let first = match runtime.stop_at {
+                _ if is_finished(pod) => now,
+                Some(planned) => planned,
+                None => self.overrides.stopping.exit_time(until).unwrap_or_else(|| {
+                    now.after(self.rng.node.around(self.config.fault_profile().stop))
+                }),
+            };
             let stop = first.min(until).max(now);
             if runtime.stop_at.is_none_or(|planned| stop < planned) {
                 runtime.stop_at = Some(stop);

@@ -9,9 +9,9 @@
 //!
 //! - once: [`World::kill_container`], [`World::end_as`], [`World::lose_node`],
 //!   [`World::fail_next`], [`World::restart_api_server`];
-//! - until they are cleared: [`World::cordon_all`], [`World::set_start_trouble`],
+//! - until they are cleared: [`World::cordon_all`], [`World::set_start_fault`],
 //!   [`World::silence_node`], [`World::set_namespace`] and others;
-//! - at random, with the rates in [`Weather`].
+//! - at random, with the rates in [`FaultProfile`].
 //!
 //! [`World::changes_after`] returns what really happened. Without an async runtime, use `World`
 //! directly: [`World::advance`] moves the clock, and [`World::execute`], [`World::listing`],
@@ -49,8 +49,8 @@
 //! # Guarantees
 //! - Pods, watches, leases and claims behave as measured on a Kubernetes 1.36 API server. The tests
 //!   in `tests/fake` check each behavior.
-//! - All randomness derives from [`Weather::seed`], so the same requests at the same times produce
-//!   the same world.
+//! - All randomness derives from [`FaultProfile::seed`], so the same requests at the same times
+//!   produce the same world.
 //! - Cloning a world is cheap regardless of its size, and clones share no mutable state.
 //! - Memory use is bounded by the existing objects, [`WorldConfig::history`] and
 //!   [`WorldConfig::audit`].
@@ -71,7 +71,7 @@
 //! - Delays between a kubelet's status updates, such as the up to two seconds before a terminal
 //!   phase. Both updates arrive together.
 //! - Node objects. Nodes have only a name and a capacity, and cannot be listed. PodGC acts after
-//!   [`Weather::pod_gc`].
+//!   [`FaultProfile::pod_gc`].
 //! - A second API server with a stale view, except for lists ([`World::listing_at`]). Watches
 //!   receive events immediately.
 
@@ -93,6 +93,7 @@ mod overrides;
 mod placement;
 mod pods;
 mod port_requests;
+mod profile;
 mod queue;
 mod random;
 mod random_faults;
@@ -102,7 +103,6 @@ mod test_controls;
 mod timers;
 mod views;
 mod watches;
-mod weather;
 mod workers;
 mod world;
 
@@ -112,13 +112,27 @@ pub use crate::store::{
 };
 pub use api::Api;
 pub use audit::{Entry, Kind, Verb};
-pub use capacity::Room;
+pub use capacity::NodeState;
 pub use cluster::FakeCluster;
 pub use containers::Exit;
 pub use faults::Fault;
 pub use history::PodChange;
-pub use overrides::{Namespace, Quota, Rejection, Sidecar, StartTrouble, Stopping, Webhook};
+pub use overrides::{Namespace, Quota, Rejection, Sidecar, StartFault, Stopping, Webhook};
 pub use port_requests::Pages;
+pub use profile::{FaultProfile, ParseValueError, Percent, Rate};
 pub use test_controls::Disruption;
-pub use weather::{NotUnderstood, Percent, Rate, Weather};
 pub use world::{Endings, World, WorldConfig};
+
+// Old names. Enums are re-exported, because variants cannot be imported through a type alias.
+#[deprecated = "renamed to `FaultProfile`"]
+#[doc(hidden)]
+pub type Weather = FaultProfile;
+#[deprecated = "renamed to `NodeState`"]
+#[doc(hidden)]
+pub type Room = NodeState;
+#[deprecated = "renamed to `ParseValueError`"]
+#[doc(hidden)]
+pub type NotUnderstood = ParseValueError;
+#[deprecated = "renamed to `StartFault`"]
+#[doc(hidden)]
+pub use self::StartFault as StartTrouble;

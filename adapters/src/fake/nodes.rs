@@ -2,7 +2,7 @@
 
 use super::{
     audit::Kind,
-    capacity::{PodRuntime, Room, clamp_to_u64},
+    capacity::{NodeState, PodRuntime, clamp_to_u64},
     containers,
     timers::Timer,
     world::World,
@@ -21,12 +21,12 @@ impl World {
     /// Adds a node of the configured size. If a lost node had this name, the pods that are still
     /// bound to it resume.
     pub fn add_node(&mut self, name: &str) {
-        let weather = &self.config.weather;
-        let node_state = Room {
-            cpu: clamp_to_u64(weather.node_cpu.milli()),
-            memory: clamp_to_u64(weather.node_memory.whole()),
-            pods: weather.node_pods,
-            ..Room::default()
+        let profile = self.config.fault_profile();
+        let node_state = NodeState {
+            cpu: clamp_to_u64(profile.node_cpu.milli()),
+            memory: clamp_to_u64(profile.node_memory.whole()),
+            pods: profile.node_pods,
+            ..NodeState::default()
         };
         let name: Name = name.into();
         if self.nodes.contains_key(&name) {
@@ -174,7 +174,7 @@ impl World {
     pub(super) fn wake_scheduler(&mut self) {
         if self.config.scheduler && !self.scheduler_busy && !self.queue.is_empty() {
             self.scheduler_busy = true;
-            self.set_timer(self.config.weather.schedule, Timer::Schedule);
+            self.set_timer(self.config.fault_profile().schedule, Timer::Schedule);
         }
     }
 
@@ -238,7 +238,7 @@ impl World {
     fn unfit_reason(
         &self,
         node: &str,
-        node_state: &Room,
+        node_state: &NodeState,
         pod: &PodRuntime,
     ) -> Option<&'static str> {
         let matches_affinity = pod
@@ -277,7 +277,7 @@ impl World {
 
     /// Returns the nodes with their capacity and usage.
     #[must_use]
-    pub fn nodes(&self) -> &im::OrdMap<Name, Room> {
+    pub fn nodes(&self) -> &im::OrdMap<Name, NodeState> {
         &self.nodes
     }
 }

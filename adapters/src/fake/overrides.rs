@@ -16,7 +16,7 @@ pub(super) struct Overrides {
     /// The reason with which kubelets reject pods, and the number of pods still to reject (`None`
     /// for all).
     pub rejection: Option<(Rejection, Option<u32>)>,
-    pub start_fault: Option<StartTrouble>,
+    pub start_fault: Option<StartFault>,
     /// Incremented whenever `start_fault` is set, so that each fault is applied to a pod only once.
     pub start_fault_generation: u64,
     /// Multiplier for the startup time of pods. 0 is treated as 1.
@@ -99,7 +99,7 @@ impl Rejection {
 /// How long containers take to exit after SIGTERM.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Stopping {
-    /// They exit after about [`Weather::stop`](super::Weather::stop).
+    /// They exit after about [`FaultProfile::stop`](super::FaultProfile::stop).
     #[default]
     Usual,
     /// They exit just before the grace period ends.
@@ -110,7 +110,7 @@ pub enum Stopping {
 
 impl Stopping {
     /// Returns when the containers exit if the grace period ends at `until`, or `None` to use a
-    /// random time around `Weather::stop`.
+    /// random time around `FaultProfile::stop`.
     pub(super) fn exit_time(self, until: Time) -> Option<Time> {
         match self {
             Self::Usual => None,
@@ -122,7 +122,7 @@ impl Stopping {
 
 /// A fault that keeps pods from starting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StartTrouble {
+pub enum StartFault {
     /// The image cannot be pulled: `ErrImagePull`, then `ImagePullBackOff` until the next attempt.
     ImagePull {
         /// Number of attempts that fail. With `None`, all fail until the fault is healed.

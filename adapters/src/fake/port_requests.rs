@@ -15,7 +15,7 @@ use crate::{
         pod::Pod,
         stored,
     },
-    port::{Lease, LeaseError, LeaseRequest, ListWish, Request},
+    port::{Lease, LeaseError, LeaseRequest, ListParams, Request},
     store::results::{self, done},
 };
 use evenkeel_core::{
@@ -29,29 +29,29 @@ const PAGE_SIZE: usize = 500;
 
 impl World {
     /// Executes one write for the fleet and returns its outcome. Calls
-    /// [`send_effect`](Self::send_effect), and then [`look_after`](Self::look_after) if the name is
-    /// already taken.
+    /// [`send_write`](Self::send_write), and then [`resolve_conflict`](Self::resolve_conflict) if
+    /// the name is already taken.
     pub fn execute(&mut self, fleet: &str, request: &Request) -> Outcome {
-        match self.send_effect(fleet, request) {
-            Outcome::Exists(None) => self.look_after(fleet, request),
+        match self.send_write(fleet, request) {
+            Outcome::Exists(None) => self.resolve_conflict(fleet, request),
             outcome => outcome,
         }
     }
 
     /// Sends the GET that follows an `AlreadyExists` error, and returns the resulting outcome of
     /// `request`.
-    pub fn look_after(&mut self, fleet: &str, request: &Request) -> Outcome {
+    pub fn resolve_conflict(&mut self, fleet: &str, request: &Request) -> Outcome {
         match request {
-            Request::Create { name, .. } => self.look(fleet, name),
+            Request::Create { name, .. } => self.get_existing_pod(fleet, name),
             Request::CreateClaim { name, .. } => self.get_existing_claim(fleet, name),
             // Only creates can fail with `AlreadyExists`.
             _ => Outcome::Exists(None),
         }
     }
 
-    /// Sends one write. If the name is already taken, returns `Exists(None)`; [`look`](Self::look)
-    /// fetches the existing pod.
-    pub fn send_effect(&mut self, fleet: &str, request: &Request) -> Outcome {
+    /// Sends one write. If the name is already taken, returns `Exists(None)`;
+    /// [`get_existing_pod`](Self::get_existing_pod) fetches the existing pod.
+    pub fn send_write(&mut self, fleet: &str, request: &Request) -> Outcome {
         let client_name: Name = fleet.into();
         let pod_done = |pod: Arc<Pod>| done(&pod.metadata);
         let claim_done = |claim: Arc<Claim>| done(&claim.metadata);
@@ -165,7 +165,7 @@ impl World {
 
     /// Fetches the existing pod after an `AlreadyExists` error (GROW-3). Returns `Exists` with the
     /// pod, or `Unclear` if the GET failed.
-    pub fn look(&mut self, fleet: &str, name: &str) -> Outcome {
+    pub fn get_existing_pod(&mut self, fleet: &str, name: &str) -> Outcome {
         let client_name: Name = fleet.into();
         let target = (Kind::Pods, Verb::Get, name);
         let pod = self.send(&client_name, target, |api| api.get(name));
@@ -189,7 +189,7 @@ impl World {
     ///
     /// # Errors
     /// Returns an error, and no partial result, if any page fails.
-    pub fn listing(&mut self, fleet: &str, options: ListWish) -> Result<Listing, Failure> {
+    pub fn listing(&mut self, fleet: &str, options: ListParams) -> Result<Listing, Failure> {
         let mut pages = Pages::new(fleet, options);
         while !pages.next(self)? {}
         pages.listing()
@@ -258,7 +258,7 @@ impl World {
 
     /// Generates a request's latency: the time before and the time after it takes effect.
     pub fn latency(&mut self) -> (Span, Span) {
-        let total = self.rng.api.around(self.config.weather.api_latency);
+        let total = self.rng.api.around(self.config.fault_profile().api_latency);
         let before = Span(self.rng.api.between(0, total.0));
         (before, Span(total.0 - before.0))
     }
@@ -283,7 +283,7 @@ fn failure(error: &RequestError) -> Failure {
 #[derive(Clone, Debug)]
 pub struct Pages {
     fleet: Name,
-    options: ListWish,
+    options: ListParams,
     token: Option<String>,
     /// The results so far. Pods are read first, then claims.
     partial: Option<Listing>,
@@ -294,7 +294,7 @@ impl Pages {
     /// Prepares a list of the fleet's pods, and of whatever else `options` selects. No request is
     /// sent yet.
     #[must_use]
-    pub fn new(fleet: &str, options: ListWish) -> Self {
+    pub fn new(fleet: &str, options: ListParams) -> Self {
         Self {
             fleet: fleet.into(),
             options,

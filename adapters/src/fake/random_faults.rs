@@ -1,7 +1,7 @@
-//! Injects random faults at the rates that the [`Weather`] specifies.
+//! Injects random faults at the rates that the [`FaultProfile`] specifies.
 
 use super::{
-    DeleteOptions, Event, Rate, WatchId, Weather,
+    DeleteOptions, Event, FaultProfile, Rate, WatchId,
     containers::Exit,
     test_controls::Disruption,
     timers::{RandomFault, Timer},
@@ -31,15 +31,15 @@ const CRASH_EXIT_CODES: [i32; 6] = [1, 2, 134, 137, 139, 143];
 impl World {
     /// Replaces the simulation settings from now on. The seed and the number of nodes do not
     /// change.
-    pub fn set_weather(&mut self, weather: Weather) {
-        self.config.weather = weather;
+    pub fn set_fault_profile(&mut self, profile: FaultProfile) {
+        *self.config.fault_profile_mut() = profile;
         self.restart_random_faults();
     }
 
     /// Returns the current simulation settings.
     #[must_use]
-    pub fn weather(&self) -> &Weather {
-        &self.config.weather
+    pub fn fault_profile(&self) -> &FaultProfile {
+        self.config.fault_profile()
     }
 
     pub(super) fn restart_random_faults(&mut self) {
@@ -50,13 +50,13 @@ impl World {
     }
 
     fn rate(&self, fault: RandomFault) -> Rate {
-        let weather = &self.config.weather;
+        let profile = self.config.fault_profile();
         match fault {
-            RandomFault::Crash => weather.crash_rate,
-            RandomFault::NodeLoss => weather.node_loss,
-            RandomFault::Eviction => weather.evictions,
-            RandomFault::WatchDrop => weather.watch_drops,
-            RandomFault::Expiry => weather.expiries,
+            RandomFault::Crash => profile.crash_rate,
+            RandomFault::NodeLoss => profile.node_loss,
+            RandomFault::Eviction => profile.evictions,
+            RandomFault::WatchDrop => profile.watch_drops,
+            RandomFault::Expiry => profile.expiries,
         }
     }
 
@@ -135,7 +135,7 @@ impl World {
         let node: Option<Name> = self.nodes.keys().nth(index).cloned();
         if let Some(node) = node {
             self.lose_node(&node);
-            self.set_timer(self.config.weather.node_return, Timer::NodeReturn);
+            self.set_timer(self.config.fault_profile().node_return, Timer::NodeReturn);
         }
     }
 

@@ -5,7 +5,7 @@ use super::{
     containers::{Exit, set_disrupted, set_not_ready, set_terminated},
     world::World,
 };
-use crate::api::{claim::Claim, pod::Pod, view::NoView};
+use crate::api::{claim::Claim, pod::Pod, view::ViewError};
 use evenkeel_core::{Span, input::PodView};
 use std::sync::Arc;
 
@@ -178,7 +178,7 @@ impl World {
     ///
     /// # Errors
     /// Returns an error if the pod cannot be converted to a view.
-    pub fn view(&mut self, pod: &Arc<Pod>, fleet: &str) -> Result<PodView, NoView> {
+    pub fn view(&mut self, pod: &Arc<Pod>, fleet: &str) -> Result<PodView, ViewError> {
         let now = self.wall_second();
         self.views.view(pod, fleet, now)
     }

@@ -4,7 +4,7 @@ use super::world::World;
 use crate::api::{
     claim::Claim,
     pod::Pod,
-    view::{NoView, view},
+    view::{ViewError, view},
 };
 use evenkeel_core::{
     Name,
@@ -39,7 +39,7 @@ impl ViewCache {
         pod: &Arc<Pod>,
         fleet: &str,
         server_now: Timestamp,
-    ) -> Result<PodView, NoView> {
+    ) -> Result<PodView, ViewError> {
         if *self.fleet != *fleet || self.cache.len() >= MAX_CACHED {
             self.cache.clear();
             self.fleet = fleet.into();

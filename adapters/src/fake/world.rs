@@ -1,9 +1,9 @@
 //! [`World`], a single value that holds the whole simulated cluster and its clock.
 
 use super::{
-    Weather,
+    FaultProfile,
     audit::{Entry, Kind, Verb},
-    capacity::{PodRuntime, Room},
+    capacity::{NodeState, PodRuntime},
     containers::Exit,
     overrides::Overrides,
     placement::Placement,
@@ -54,9 +54,32 @@ pub struct WorldConfig {
     /// Number of entries kept in the audit log; 0 disables it. Default 10,000.
     pub audit: usize,
     /// Cluster size, timing and random fault rates.
-    pub weather: Weather,
+    #[deprecated = "use `fault_profile()` or `with_fault_profile()`"]
+    pub weather: FaultProfile,
 }
 
+#[allow(deprecated, reason = "the field keeps its old name")]
+impl WorldConfig {
+    /// Returns this config with the given cluster size, timing and random fault rates.
+    #[must_use]
+    pub fn with_fault_profile(mut self, profile: FaultProfile) -> Self {
+        self.weather = profile;
+        self
+    }
+
+    /// Returns the cluster size, timing and random fault rates.
+    #[must_use]
+    pub fn fault_profile(&self) -> &FaultProfile {
+        &self.weather
+    }
+
+    /// Returns a mutable reference to the [fault profile](Self::fault_profile).
+    pub fn fault_profile_mut(&mut self) -> &mut FaultProfile {
+        &mut self.weather
+    }
+}
+
+#[allow(deprecated, reason = "the field keeps its old name")]
 impl Default for WorldConfig {
     fn default() -> Self {
         Self {
@@ -68,7 +91,7 @@ impl Default for WorldConfig {
             checks_capacity: true,
             history: 10_000,
             audit: 10_000,
-            weather: Weather::default(),
+            weather: FaultProfile::default(),
         }
     }
 }
@@ -108,7 +131,7 @@ pub struct World {
     pub(super) views: ViewCache,
     audit: Vector<Entry>,
     // Node, scheduler and kubelet state.
-    pub(super) nodes: OrdMap<Name, Room>,
+    pub(super) nodes: OrdMap<Name, NodeState>,
     pub(super) nodes_created: u32,
     /// Number of node outages so far, used to identify each outage.
     pub(super) outages: u64,
@@ -132,8 +155,8 @@ pub struct World {
     pub(super) dependents: OrdMap<Name, OrdSet<(Kind, Name)>>,
     /// Persistent faults and admission settings.
     pub(super) overrides: Overrides,
-    /// Incremented when the `Weather` is replaced, which cancels the random faults planned under
-    /// the previous one.
+    /// Incremented when the `FaultProfile` is replaced, which cancels the random faults planned
+    /// under the previous one.
     pub(super) fault_generation: u64,
 }
 
@@ -143,7 +166,7 @@ impl World {
     pub fn new(config: WorldConfig) -> Self {
         let mut world = Self {
             now: Time(0),
-            rng: RandomStreams::new(config.weather.seed),
+            rng: RandomStreams::new(config.fault_profile().seed),
             timers: TimerQueue::default(),
             store: Store::new(config.history),
             views: ViewCache::default(),
@@ -166,7 +189,7 @@ impl World {
             fault_generation: 0,
             config,
         };
-        for _ in 0..world.config.weather.nodes {
+        for _ in 0..world.config.fault_profile().nodes {
             world.add_next_node();
         }
         world.restart_random_faults();

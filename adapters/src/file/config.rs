@@ -11,7 +11,7 @@ use super::{
 use crate::{api::owner::Owner, defaults};
 use evenkeel_core::{
     Config, Group, Span,
-    config::{AtRest, AvoidNodes, DeleteBudget, EngineMode, Ramp, TooMany},
+    config::{AvoidNodes, DeleteBudget, EngineMode, FailurePolicy, IdlePolicy, Ramp},
     input::Shutdown,
 };
 use serde::{Deserialize, Deserializer};
@@ -78,7 +78,7 @@ keys! {
         max_failures: Option<u64> => failing.max_failures | "FAIL-1" | "NUMBER" | "max(3, 2 × the sum of the groups' `maximum`)" | "100",
         /// `halt` stops creates until the engine resumes; `back_off` retries the failing group one
         /// executor at a time.
-        on_max_failures: TooMany => failing.on_max_failures | "FAIL-1" | "`halt` or `back_off`" | "`halt`" | "back_off",
+        on_max_failures: FailurePolicy => failing.on_max_failures | "FAIL-1" | "`halt` or `back_off`" | "`halt`" | "back_off",
         /// How long a failure counts toward `max_failures`.
         failure_window: OrNever => failing.failure_window | "FAIL-1" | "a duration, not 0, or `never`" | "`1h`" | "30m",
         /// With `engine: none`, an executor is healthy after running this long.
@@ -149,7 +149,7 @@ impl ConfigKeys {
         };
         if self.on_max_idle == OnMaxIdle::Shutdown {
             // The caller replaces this shutdown mode with the file's `shutdown` key.
-            config.costs.on_max_idle = AtRest::End(Shutdown::Delete);
+            config.costs.on_max_idle = IdlePolicy::End(Shutdown::Delete);
         }
         // `max_executor_hours` is stored in millionths of an hour, each of which is 3.6 ms.
         let time = |hours| Span(hours / 10 * 36 + hours % 10 * 36 / 10);

@@ -9,7 +9,7 @@ use super::{
 use crate::template::{FieldPath, PodTemplate, TemplateProblem};
 use evenkeel_core::{
     Span,
-    config::{Fallback, Minimum},
+    config::{Fallback, GangSize},
 };
 use serde::Deserialize;
 use serde_json::Value;
@@ -53,9 +53,9 @@ impl GroupKeys {
     /// The default of `minimum_timeout`.
     pub const MINIMUM_TIMEOUT: Span = Span::seconds(600);
 
-    pub(super) fn core_minimum(&self) -> Option<Minimum> {
+    pub(super) fn core_minimum(&self) -> Option<GangSize> {
         let timeout = self.minimum_timeout;
-        self.minimum.map(|executors| Minimum {
+        self.minimum.map(|executors| GangSize {
             executors,
             within: timeout.map_or(Self::MINIMUM_TIMEOUT, |span| span.0),
         })

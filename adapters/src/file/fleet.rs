@@ -11,18 +11,18 @@ use crate::{
 };
 use evenkeel_core::{
     Config, Group, Name, Span,
-    config::AtRest,
-    input::{GroupWish, Shutdown},
+    config::IdlePolicy,
+    input::{DesiredGroup, Shutdown},
 };
 use serde::Deserialize;
 use std::{collections::BTreeMap, path::Path};
 
 #[cfg(feature = "fake")]
-pub use crate::fake::Weather;
+pub use crate::fake::FaultProfile;
 
 /// The `simulation` section. Without the `fake` feature, it is kept as an unchecked value.
 #[cfg(not(feature = "fake"))]
-pub type Weather = serde_json::Value;
+pub type FaultProfile = serde_json::Value;
 
 /// Where executors run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -68,7 +68,17 @@ pub struct FleetKeys {
     /// The `simulation` key: cluster size, timing and faults for `cluster: fake`. By default, there
     /// are no faults.
     #[serde(default, rename = "simulation", alias = "weather")]
-    pub weather: Option<Weather>,
+    #[deprecated = "use `fault_profile()`"]
+    pub weather: Option<FaultProfile>,
+}
+
+#[allow(deprecated, reason = "the field keeps its old name")]
+impl FleetKeys {
+    /// Returns the value of the `simulation` key.
+    #[must_use]
+    pub fn fault_profile(&self) -> Option<&FaultProfile> {
+        self.weather.as_ref()
+    }
 }
 
 fn default_shutdown() -> Shutdown {
@@ -99,7 +109,8 @@ pub struct FleetFile {
     /// The groups, by name.
     pub groups: BTreeMap<Group, GroupFile>,
     /// The simulation settings for the fake cluster.
-    pub weather: Option<Weather>,
+    #[deprecated = "use `fault_profile()`"]
+    pub weather: Option<FaultProfile>,
     /// Warnings about settings that are valid but probably unintended.
     pub warnings: Vec<FileError>,
 }
@@ -108,7 +119,8 @@ pub struct FleetFile {
 #[derive(Clone, Debug, PartialEq)]
 pub struct GroupFile {
     /// The group's desired state: its target, maximum and template hash.
-    pub wish: GroupWish,
+    #[deprecated = "use `desired()`"]
+    pub wish: DesiredGroup,
     /// The template of the group's pods.
     pub template: PodTemplate,
     /// The templates to try, in order, when pods of `template` cannot be scheduled (NEXT).
@@ -117,11 +129,38 @@ pub struct GroupFile {
     pub claim_path: Option<String>,
 }
 
+#[allow(deprecated, reason = "the field keeps its old name")]
+impl GroupFile {
+    /// Returns the group's desired state: its target, maximum and template hash.
+    #[must_use]
+    pub fn desired(&self) -> &DesiredGroup {
+        &self.wish
+    }
+
+    /// Returns a mutable reference to the group's [desired state](Self::desired).
+    pub fn desired_mut(&mut self) -> &mut DesiredGroup {
+        &mut self.wish
+    }
+}
+
 impl FleetFile {
+    /// Returns the value of the `simulation` key, which configures the fake cluster.
+    #[allow(deprecated, reason = "the field keeps its old name")]
+    #[must_use]
+    pub fn fault_profile(&self) -> Option<&FaultProfile> {
+        self.weather.as_ref()
+    }
+
+    /// Returns a mutable reference to the [fault profile](Self::fault_profile).
+    #[allow(deprecated, reason = "the field keeps its old name")]
+    pub fn fault_profile_mut(&mut self) -> &mut Option<FaultProfile> {
+        &mut self.weather
+    }
+
     /// Returns the desired state of every group.
     #[must_use]
-    pub fn wishes(&self) -> BTreeMap<Group, GroupWish> {
-        let entry = |(name, group): (&Group, &GroupFile)| (name.clone(), group.wish.clone());
+    pub fn desired_groups(&self) -> BTreeMap<Group, DesiredGroup> {
+        let entry = |(name, group): (&Group, &GroupFile)| (name.clone(), group.desired().clone());
         self.groups.iter().map(entry).collect()
     }
 
@@ -145,7 +184,7 @@ impl FleetFile {
     pub fn spec(&self, group: &str) -> Option<GroupSpec> {
         let file = self.groups.get(group)?;
         let mut spec = GroupSpec::new(file.template.clone())
-            .maximum(file.wish.maximum)
+            .maximum(file.desired().maximum)
             .config(self.config.group(group).clone());
         let fallbacks = &self.config.group(group).fallbacks;
         for (fallback, template) in fallbacks.iter().zip(&file.fallbacks) {
@@ -199,7 +238,7 @@ pub(super) fn validate(
     for (group, group_keys) in &keys.groups {
         let template =
             build_template(group, group_keys, &keys.config, cluster).map_err(to_file_error)?;
-        let desired = group_keys.wish(template.hash());
+        let desired = group_keys.desired(template.hash());
         let at = FieldPath::default().then("groups").then(&**group);
         let warnings = check::template_warnings(&template, group_keys, &at, cluster);
         diagnostics.warnings.extend(warnings);
@@ -230,6 +269,7 @@ pub(super) fn validate(
         groups.insert(
             group.clone(),
             GroupFile {
+                #[allow(deprecated, reason = "the field keeps its old name")]
                 wish: desired,
                 template,
                 fallbacks,
@@ -237,7 +277,7 @@ pub(super) fn validate(
             },
         );
     }
-    if let AtRest::End(mode) = &mut config.costs.on_max_idle {
+    if let IdlePolicy::End(mode) = &mut config.costs.on_max_idle {
         *mode = keys.shutdown;
     }
     Ok(FleetFile {
@@ -250,6 +290,7 @@ pub(super) fn validate(
         lease: keys.config.lease,
         owner: keys.config.owner,
         groups,
+        #[allow(deprecated, reason = "the field keeps its old name")]
         weather: keys.weather,
         warnings: diagnostics
             .warnings

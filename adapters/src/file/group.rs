@@ -17,10 +17,10 @@ use crate::{
 use evenkeel_core::{
     Span,
     config::{
-        Claims, GroupConfig, More, PoolSize, Replace, Resize, Roll, RollPolicy, SelfReporting,
-        Shrink,
+        Claims, GroupConfig, PoolSize, Replace, Resize, ResourceIncrease, Roll, RollPolicy,
+        SelfReporting, Shrink,
     },
-    input::GroupWish,
+    input::DesiredGroup,
 };
 use serde::{Deserialize, Deserializer, de::Error};
 use serde_json::Value;
@@ -331,8 +331,8 @@ pub struct MoreKeys {
 }
 
 impl MoreKeys {
-    fn config(&self) -> More {
-        More {
+    fn config(&self) -> ResourceIncrease {
+        ResourceIncrease {
             percent: self.factor.0,
             max: self.max.0,
         }
@@ -452,9 +452,9 @@ impl GroupKeys {
 
     /// Returns the group's initial desired state. `template` is the hash of its pod template.
     #[must_use]
-    pub fn wish(&self, template: u64) -> GroupWish {
+    pub fn desired(&self, template: u64) -> DesiredGroup {
         let size = self.pool_size.as_ref();
-        GroupWish {
+        DesiredGroup {
             target: size.map_or(self.target, |size| size.waiting),
             maximum: self.maximum.or(size.map(|size| size.max)),
             template,

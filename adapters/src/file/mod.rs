@@ -7,7 +7,7 @@
 //! ```
 //! let text = "fleet: demo\ngroups: {small: {target: 3, image: 'worker:1'}}\n";
 //! let file = evenkeel::file::parse(text, "fleet.yaml")?;
-//! assert_eq!(file.groups["small"].wish.target, 3);
+//! assert_eq!(file.groups["small"].desired().target, 3);
 //! let wrong = evenkeel::file::parse(&text.replace("target", "traget"), "fleet.yaml");
 //! assert!(wrong.unwrap_err().to_string().contains("did you mean target?"));
 //! # Ok::<(), evenkeel::file::FileError>(())
@@ -33,6 +33,11 @@ mod node;
     )
 )]
 pub(crate) mod running;
+// Old names.
+#[deprecated = "renamed to `FaultProfile`"]
+#[doc(hidden)]
+pub type Weather = FaultProfile;
+
 #[cfg(test)]
 mod tests;
 mod text;
@@ -42,7 +47,7 @@ mod whitespace;
 pub use config::{ConfigKeys, FixedRamp, MaxDeletes, OnMaxIdle, RampKey};
 pub use error::{FileError, Position};
 pub use fallback::FallbackKeys;
-pub use fleet::{ClusterKind, FleetFile, FleetKeys, GroupFile, Weather};
+pub use fleet::{ClusterKind, FaultProfile, FleetFile, FleetKeys, GroupFile};
 pub use group::{
     ClaimKeys, GroupKeys, InheritEnv, MoreKeys, PoolSizeKeys, ResizeKeys, ResourceKeys, RollKeys,
     ShrinkKey,

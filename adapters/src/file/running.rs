@@ -64,6 +64,7 @@ pub(crate) fn parse_group(
             ..ConfigKeys::default()
         },
         groups: BTreeMap::from([(name.clone(), keys)]),
+        #[allow(deprecated, reason = "the field keeps its old name")]
         weather: None,
     };
     let file = fleet::validate(fleet_keys, &tree, "", None).map_err(to_message)?;

@@ -75,9 +75,12 @@ fn minimal_file_has_all_defaults() {
     assert_eq!(group.replace, Replace::AtOnce);
     assert_eq!(group.shrink, Shrink::Asked);
     let small = &file.groups["small"];
-    assert_eq!((small.wish.target, small.wish.maximum), (0, None));
-    assert_eq!(small.wish.template, small.template.hash());
-    assert_eq!(file.templates().newest("small"), Some(small.wish.template));
+    assert_eq!((small.desired().target, small.desired().maximum), (0, None));
+    assert_eq!(small.desired().template, small.template.hash());
+    assert_eq!(
+        file.templates().newest("small"),
+        Some(small.desired().template)
+    );
 }
 
 #[test]
@@ -200,12 +203,15 @@ groups:
     assert_eq!(config.living.lease_duration, Span::seconds(30));
     assert_eq!(config.group("small").replace, Replace::AfterTermination);
     let small = &file.groups["small"];
-    assert_eq!((small.wish.target, small.wish.maximum), (30, Some(40)));
+    assert_eq!(
+        (small.desired().target, small.desired().maximum),
+        (30, Some(40))
+    );
     let container = &small.template.value()["spec"]["containers"][0];
     assert_eq!(container["resources"]["requests"]["cpu"], "0.5");
     assert_eq!(container["env"][0]["value"], "info");
     assert_eq!(file.groups["large"].template.main_container(), "executor");
-    assert_eq!(file.wishes()["large"].target, 5);
+    assert_eq!(file.desired_groups()["large"].target, 5);
 }
 
 #[test]
@@ -715,10 +721,16 @@ fn anchors_and_merge_keys_are_supported() {
         "fleet: demo\ngroups:\n  a: &base {image: i, target: 1}\n  b: {<<: *base, target: 2}\n",
     );
     assert_eq!(
-        (file.wishes()["a"].target, file.wishes()["b"].target),
+        (
+            file.desired_groups()["a"].target,
+            file.desired_groups()["b"].target
+        ),
         (1, 2)
     );
-    assert_eq!(file.wishes()["a"].template, file.wishes()["b"].template);
+    assert_eq!(
+        file.desired_groups()["a"].template,
+        file.desired_groups()["b"].template
+    );
 }
 
 #[test]

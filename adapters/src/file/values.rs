@@ -1,6 +1,6 @@
 //! Value types of fleet files and their parsers: durations, numbers and quantities.
 
-use crate::api::quantity::{NoQuantity, Quantity};
+use crate::api::quantity::{ParseQuantityError, Quantity};
 use evenkeel_core::{Span, types::ID_PART_MAX};
 use serde::{
     Deserialize, Deserializer,
@@ -341,7 +341,8 @@ impl<'de> Deserialize<'de> for Bytes {
 }
 
 fn quantity(text: &str) -> Result<Quantity, String> {
-    text.parse().map_err(|error: NoQuantity| error.to_string())
+    text.parse()
+        .map_err(|error: ParseQuantityError| error.to_string())
 }
 
 impl QuantityText {

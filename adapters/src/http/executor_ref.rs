@@ -31,7 +31,7 @@ impl ExecutorRef {
     pub(super) fn refers_to(text: &str, api: &Api, executor: ExecutorId) -> bool {
         match Self::parse(text) {
             Some(Self::Id(id)) => id == executor,
-            Some(Self::Number(number)) => api.handle.number_to_tell(executor) == Some(number),
+            Some(Self::Number(number)) => api.handle.display_number(executor) == Some(number),
             None => false,
         }
     }

@@ -17,7 +17,7 @@ use serde::Deserialize;
 /// Get the fleet's status
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/fleet", responses((status = 200, body = FleetStatus))))]
 pub(super) async fn show(State(api): State<Api>) -> Json<FleetStatus> {
-    let mut status = api.handle.look().await;
+    let mut status = api.handle.fleet_status().await;
     status.problems.extend(api.problems.list());
     status.pool = Some(api.pool.stats()).filter(|stats| !stats.groups.is_empty());
     Json(status)

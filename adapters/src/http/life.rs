@@ -94,7 +94,7 @@ pub(super) async fn one(
     Ok(Json(Life {
         now: api.handle.now().0,
         id: name,
-        number: api.handle.number_to_tell(id),
+        number: api.handle.display_number(id),
         group,
         class: class.map_or_else(|| "gone".to_owned(), |class| variant_name(&class)),
         registered: executor.is_some_and(|executor| executor.is_registered()),
@@ -177,7 +177,7 @@ pub(super) async fn all(State(api): State<Api>) -> Result<Json<Executors>, Probl
     let listed = snapshot.executors().filter_map(|(id, executor)| {
         Some(Executor {
             id: id.to_string(),
-            number: api.handle.number_to_tell(id),
+            number: api.handle.display_number(id),
             group: executor.group().to_string(),
             age_ms: executor.age(now).map(|age| age.0),
             class: variant_name(&executor.class()?),

@@ -2,7 +2,7 @@
 //! in the executor's `lost` notice.
 
 use super::{Api, executor_ref, notices::NoticeBuffer, peer::Peer, problem::Problem};
-use crate::port::{LogError, LogText, LogWish};
+use crate::port::{LogError, LogParams, LogText};
 use axum::{
     body::Body,
     extract::{ConnectInfo, RawQuery, State},
@@ -50,7 +50,7 @@ pub(super) async fn read(
     if let Err(error @ LogError::NotFollowed) = &log {
         note = Some(format!("{error}; showing the most recent lines"));
         let follow = false;
-        log = api.handle.log(id, LogWish { follow, ..options }).await;
+        log = api.handle.log(id, LogParams { follow, ..options }).await;
     }
     let text = match log {
         Ok(text) if options.follow => follow_until_end(text, &api.notices, id),
@@ -147,8 +147,8 @@ async fn fallback_text(
 }
 
 /// Parses the query string into log options.
-fn parse_query(query: &str) -> Result<LogWish, Problem> {
-    let mut options = LogWish::default();
+fn parse_query(query: &str) -> Result<LogParams, Problem> {
+    let mut options = LogParams::default();
     for part in query.split('&').filter(|part| !part.is_empty()) {
         let (name, value) = part.split_once('=').unwrap_or((part, "true"));
         let is_valid = match name {

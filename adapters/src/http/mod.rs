@@ -1,7 +1,7 @@
 //! A control API for engines in any language: HTTP and JSON, with notices as server-sent events.
 //!
 //! [`Server::start`] serves a fleet's [`Handle`]; pass each [`Event`] of the fleet to
-//! [`Server::tell`]. The routes are described in the OpenAPI document served at `/openapi.json`.
+//! [`Server::publish`]. The routes are described in the OpenAPI document served at `/openapi.json`.
 //! Each route is listed both in `router` and in the `document` module, and a test checks that they
 //! agree.
 //!
@@ -12,7 +12,7 @@
 //!     let listener = tokio::net::TcpListener::bind("127.0.0.1:8080").await?;
 //!     let server = Server::start(listener, fleet.handle.clone(), Options::default())?;
 //!     while let Some(event) = fleet.events.recv().await {
-//!         server.tell(&event);
+//!         server.publish(&event);
 //!     }
 //!     server.close().await;
 //!     Ok(())
@@ -320,11 +320,11 @@ impl Server {
     }
 
     /// Forwards a fleet event to the clients that stream notices, and to the pool.
-    pub fn tell(&self, event: &Event) {
+    pub fn publish(&self, event: &Event) {
         let Api {
             handle, notices, ..
         } = &self.api;
-        let number = |executor| handle.number_to_tell(executor);
+        let number = |executor| handle.display_number(executor);
         notices.publish(event, handle.now(), number);
         if let Event::Notice(notice) = event {
             self.api.pool.on_notice(notice);

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     api::{pod::Pod, view::main_container, waits::one_line},
-    port::{LogError, LogText, LogWish},
+    port::{LogError, LogParams, LogText},
 };
 use futures::{
     FutureExt,
@@ -23,7 +23,11 @@ const FOLLOW_HEADERS_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl KubeCluster {
     /// Returns the log of the pod's main container.
-    pub(super) async fn read_log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
+    pub(super) async fn read_log(
+        &self,
+        pod: &str,
+        options: LogParams,
+    ) -> Result<LogText, LogError> {
         let path = self.pod_path(pod);
         let timed_out = |_| LogError::Failed(format!("no response within {REQUEST_TIMEOUT:?}"));
         let read = timeout(REQUEST_TIMEOUT, self.transport.read("get", &path)).await;

@@ -43,11 +43,11 @@ mod transport;
 mod version;
 mod watch;
 
-pub use crate::reporter::{Pace, Reporter};
+pub use crate::reporter::{EventIntervals, Reporter};
 pub use config::{ConnectError, KubeOptions, Unreachable};
 pub use dry_run::Verdict;
 pub use owner::{OwnerError, driver_pod};
-pub use version::lacks;
+pub use version::missing_features;
 
 use self::{
     client_manager::ClientManager,
@@ -70,11 +70,11 @@ use crate::{
         quantity::binary,
         stored,
         view::resized,
-        waits::{Known, Waits},
+        waits::{Known, PendingReason},
     },
     lock::lock,
     port::{
-        Cluster, Lease, LeaseError, LeaseRequest, ListWish, LogError, LogText, LogWish, Request,
+        Cluster, Lease, LeaseError, LeaseRequest, ListParams, LogError, LogParams, LogText, Request,
     },
 };
 use async_trait::async_trait;
@@ -443,13 +443,13 @@ impl Cluster for KubeCluster {
         &self.fleet
     }
 
-    async fn list(&self, options: ListWish) -> Result<Listing, Failure> {
+    async fn list(&self, options: ListParams) -> Result<Listing, Failure> {
         self.list_within(options, Duration::MAX).await
     }
 
     async fn list_within(
         &self,
-        options: ListWish,
+        options: ListParams,
         page_timeout: Duration,
     ) -> Result<Listing, Failure> {
         let fleet = &*self.fleet;
@@ -581,19 +581,23 @@ impl Cluster for KubeCluster {
         Some(format!("namespace {} of {}", self.namespace, self.server))
     }
 
-    fn waits_for(&self, pod: &str) -> Option<Waits> {
+    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
         lock(&self.pod_cache).of(pod).cloned()
     }
 
-    async fn told_of(&self, pod: &str) -> Result<Option<Waits>, Failure> {
+    async fn told_of(&self, pod: &str) -> Result<Option<PendingReason>, Failure> {
         self.read_pod_events(pod, None).await
     }
 
-    async fn reason_from_events(&self, pod: &str, uid: &Uid) -> Result<Option<Waits>, Failure> {
+    async fn reason_from_events(
+        &self,
+        pod: &str,
+        uid: &Uid,
+    ) -> Result<Option<PendingReason>, Failure> {
         self.read_pod_events(pod, Some(uid)).await
     }
 
-    async fn log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
+    async fn log(&self, pod: &str, options: LogParams) -> Result<LogText, LogError> {
         self.read_log(pod, options).await
     }
 
@@ -651,4 +655,20 @@ fn delete_options(uid: Option<Uid>, revision: Option<Revision>) -> String {
         "propagationPolicy": "Background", "preconditions": preconditions,
     })
     .to_string()
+}
+
+// Old names.
+#[deprecated = "renamed to `EventIntervals`"]
+#[doc(hidden)]
+pub type Pace = EventIntervals;
+
+#[deprecated = "renamed to `missing_features`"]
+#[doc(hidden)]
+#[must_use]
+pub fn lacks<'a>(
+    version: &str,
+    config: &evenkeel_core::Config,
+    templates: impl IntoIterator<Item = (&'a evenkeel_core::Group, &'a crate::template::PodTemplate)>,
+) -> Vec<String> {
+    missing_features(version, config, templates)
 }

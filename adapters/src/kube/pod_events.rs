@@ -2,7 +2,7 @@
 //! `kubectl describe` does.
 
 use super::{KubeCluster, transport::encode};
-use crate::api::waits::{PodEvent, Waits, of_events, of_pull};
+use crate::api::waits::{PendingReason, PodEvent, of_events, of_pull};
 use evenkeel_core::{Uid, input::Failure};
 use jiff::Timestamp;
 use serde::Deserialize;
@@ -32,7 +32,7 @@ impl KubeCluster {
         &self,
         pod: &str,
         uid: Option<&Uid>,
-    ) -> Result<Option<Waits>, Failure> {
+    ) -> Result<Option<PendingReason>, Failure> {
         if !self.reads_pod_events {
             return Ok(None);
         }
@@ -51,7 +51,7 @@ impl KubeCluster {
     }
 }
 
-fn parse_reason(pod: &str, body: &[u8]) -> Result<Option<Waits>, Failure> {
+fn parse_reason(pod: &str, body: &[u8]) -> Result<Option<PendingReason>, Failure> {
     let mut list: Value = serde_json::from_slice(body).map_err(|_| Failure::Undecodable)?;
     let items = list["items"].as_array_mut().ok_or(Failure::Undecodable)?;
     items.sort_by_key(last_seen);

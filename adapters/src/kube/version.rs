@@ -23,7 +23,7 @@ const TESTED_MINORS: std::ops::RangeInclusive<u32> = 34..=37;
 /// lacks. Each warning is a sentence without a final period. `version` is the value returned by
 /// [`probe`](super::KubeCluster::probe).
 #[must_use]
-pub fn lacks<'a>(
+pub fn missing_features<'a>(
     version: &str,
     config: &Config,
     templates: impl IntoIterator<Item = (&'a Group, &'a PodTemplate)>,
@@ -137,7 +137,7 @@ mod tests {
             ("v1.38+", &plain, 1),
             ("of nobody", &resizes, 0),
         ] {
-            let warnings = lacks(version, config, [(&name, &ordinary)]);
+            let warnings = missing_features(version, config, [(&name, &ordinary)]);
             assert_eq!(warnings.len(), expected, "{version}: {warnings:?}");
         }
     }
@@ -160,7 +160,7 @@ mod tests {
             ("v1.34.4", &idle, 1),
             ("v1.35.0", &none, 0),
         ] {
-            let warnings = lacks(version, config, [(&name, &spread)]);
+            let warnings = missing_features(version, config, [(&name, &spread)]);
             assert_eq!(warnings.len(), expected, "{version}: {warnings:?}");
         }
     }
@@ -182,7 +182,7 @@ mod tests {
             ("v1.36.3", vec![user, gone]),
             ("v1.37.2", vec![gone]),
         ] {
-            let warnings = lacks(version, &config, [(&name, &one), (&name, &other)]);
+            let warnings = missing_features(version, &config, [(&name, &one), (&name, &other)]);
             let refuses =
                 |field| format!("Kubernetes {version} rejects every pod with the field {field}");
             let expected_warnings: Vec<_> = expected.into_iter().map(refuses).collect();

@@ -2,7 +2,7 @@
 //! fields of a pod, and a Fleet whose new template it rejects could not replace lost workers.
 
 use super::settings::{GROUP, Spec};
-use crate::{api::waits::one_line, kube::KubeCluster, template::Place};
+use crate::{api::waits::one_line, kube::KubeCluster, template::PodContext};
 use evenkeel_core::{ExecutorId, types::ID_PART_MAX};
 use std::time::Duration;
 use tokio::time::timeout;
@@ -12,7 +12,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// Fails if the server finds the spec's pods malformed. Other refusals, such as those of a quota or
 /// a policy, can end without an edit of the Fleet, so the controller handles them.
 pub(super) async fn check(cluster: &KubeCluster, spec: &Spec) -> Result<(), String> {
-    let placement = Place {
+    let placement = PodContext {
         fleet: spec.file.fleet.clone(),
         group: GROUP.into(),
         owner: None,

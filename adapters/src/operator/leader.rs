@@ -8,9 +8,9 @@ use crate::{
 };
 use evenkeel_core::{
     Span, Time,
-    config::Living,
-    input::{Failure, LeaseNews},
-    output::LeaseWish,
+    config::LeaseConfig,
+    input::{Failure, LeaseResult},
+    output::LeaseOperation,
 };
 use jiff::Timestamp;
 use std::time::{Duration, Instant, SystemTime};
@@ -50,12 +50,12 @@ impl Leader {
     pub async fn acquire(&mut self) {
         let mut last_message = String::new();
         loop {
-            let message = match self.execute(LeaseWish::Take).await {
-                LeaseNews::Held { incarnation, .. } => {
+            let message = match self.execute(LeaseOperation::Take).await {
+                LeaseResult::Held { incarnation, .. } => {
                     self.incarnation = incarnation;
                     return tracing::info!("acquired the leader Lease");
                 }
-                LeaseNews::Failed(failure) => messages::failure(&failure),
+                LeaseResult::Failed(failure) => messages::failure(&failure),
                 _ => {
                     let holder = self.keeper.waits_for();
                     format!(
@@ -78,13 +78,13 @@ impl Leader {
         let mut delay = RENEW_INTERVAL;
         loop {
             sleep(delay).await;
-            let renewal = LeaseWish::Renew {
+            let renewal = LeaseOperation::Renew {
                 incarnation: self.incarnation,
                 memory: None,
             };
             delay = match self.execute(renewal).await {
-                LeaseNews::Renewed { .. } => RENEW_INTERVAL,
-                LeaseNews::Failed(failure) => {
+                LeaseResult::Renewed { .. } => RENEW_INTERVAL,
+                LeaseResult::Failed(failure) => {
                     if delay == RENEW_INTERVAL {
                         let failure = messages::failure(&failure);
                         tracing::warn!("cannot renew the leader Lease: {failure}");
@@ -98,11 +98,11 @@ impl Leader {
 
     /// Releases the Lease if it is held, so that the next operator need not wait for its expiry.
     pub async fn release(&mut self) {
-        self.execute(LeaseWish::GiveUp).await;
+        self.execute(LeaseOperation::GiveUp).await;
     }
 
     /// Runs one lease operation, and extends the term if the Lease was acquired or renewed.
-    async fn execute(&mut self, operation: LeaseWish) -> LeaseNews {
+    async fn execute(&mut self, operation: LeaseOperation) -> LeaseResult {
         let (start, started) = ((Instant::now(), SystemTime::now()), self.started);
         let now = || Time(u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX));
         let mut step = self.keeper.begin(now(), Timestamp::now(), operation);
@@ -115,8 +115,8 @@ impl Leader {
             let response = response.unwrap_or(Err(LeaseError::Failed(Failure::TimedOut)));
             step = self.keeper.answered(now(), Timestamp::now(), response);
         };
-        if let LeaseNews::Held { .. } | LeaseNews::Renewed { .. } = result {
-            let duration = Duration::from_millis(DURATION.0 - Living::MARGIN.0);
+        if let LeaseResult::Held { .. } | LeaseResult::Renewed { .. } = result {
+            let duration = Duration::from_millis(DURATION.0 - LeaseConfig::MARGIN.0);
             self.term.extend(start, duration);
         }
         result

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     Fleet, Handle, Running,
     http::worker_api::Endpoint,
-    kube::{KubeCluster, Pace, Reporter},
+    kube::{EventIntervals, KubeCluster, Reporter},
     shell::Identity,
 };
 use evenkeel_core::input::Shutdown;
@@ -125,7 +125,7 @@ impl Runner {
         let mut builder = Fleet::builder(name.as_str())
             .config(spec.file.config.clone())
             .templates(spec.file.templates())
-            .wish(spec.file.wishes())
+            .desired_groups(spec.file.desired_groups())
             .owner(Some(owner.clone()))
             .metrics_namespace(namespace)
             .identity(lease_identity(&context.namespace));
@@ -140,7 +140,12 @@ impl Runner {
         context.registry.insert(namespace, name, &endpoint);
         Ok(Controller {
             workers: Workers::new(handle.clone(), endpoint, &self.publisher.stored),
-            reporter: Reporter::start(direct.clone(), Some(owner), handle, Pace::default()),
+            reporter: Reporter::start(
+                direct.clone(),
+                Some(owner),
+                handle,
+                EventIntervals::default(),
+            ),
             cluster: direct,
             running,
             spec,
@@ -167,10 +172,10 @@ impl Runner {
                 }
                 event = controller.running.events.recv() => {
                     let Some(event) = event else { return };
-                    controller.reporter.tell(&event);
+                    controller.reporter.observe(&event);
                     controller.workers.on_event(&event);
                 }
-                Some(warning) = controller.reporter.trouble() => tracing::warn!("{warning}"),
+                Some(warning) = controller.reporter.next_warning() => tracing::warn!("{warning}"),
                 Ok(()) = status.changed(), if !is_stale => {}
                 Ok(()) = details.changed(), if !is_stale => {}
                 () = controller.workers.next_probe() => continue,
@@ -201,7 +206,7 @@ impl Runner {
         controller.workers.refresh(template).await;
         // This query is queued behind the latest edit, so the status reflects that edit.
         let observation = Observation {
-            fleet: controller.running.handle.look().await,
+            fleet: controller.running.handle.fleet_status().await,
             sources: controller.workers.sources.clone(),
             probe_error: controller.workers.probe_error(),
             template,
@@ -216,7 +221,7 @@ impl Runner {
 impl Controller {
     /// Returns the hash of the current template.
     fn template(&self) -> u64 {
-        self.spec.file.groups[GROUP].wish.template
+        self.spec.file.groups[GROUP].desired().template
     }
 
     /// Applies an edit, or records why it is invalid. Returns `false` if the edit changes a setting
@@ -225,7 +230,7 @@ impl Controller {
         self.generation = fleet.generation();
         let mut spec = Spec::of(fleet);
         if let Ok(new) = &spec
-            && new.file.groups[GROUP].wish.template != self.template()
+            && new.file.groups[GROUP].desired().template != self.template()
             && let Err(error) = dry_run::check(&self.cluster, new).await
         {
             spec = Err(error);
@@ -245,7 +250,7 @@ impl Controller {
     fn reconfigure(&mut self, spec: Spec) -> Result<(), String> {
         let (handle, file) = (&self.running.handle, &spec.file);
         let group = file.spec(GROUP).ok_or("the spec has no group")?;
-        let group = group.target(file.groups[GROUP].wish.target);
+        let group = group.target(file.groups[GROUP].desired().target);
         let applied = handle.set_group(GROUP, group);
         applied.map_err(|error| error.to_string())?;
         let configured = handle.configure(file.config.clone());
@@ -257,12 +262,12 @@ impl Controller {
 
 async fn wait_until_synced(handle: &Handle) {
     let mut status = handle.status();
-    while !is_synced(&handle.look().await) && status.changed().await.is_ok() {}
+    while !is_synced(&handle.fleet_status().await) && status.changed().await.is_ok() {}
 }
 
 /// Returns a new identity for a fleet's Lease. Identities with the same name take over from each
 /// other at once, which is safe because only the holder of the namespace's leader Lease uses it.
 fn lease_identity(namespace: &str) -> Identity {
     let unique = u32::try_from(RandomState::new().hash_one(0) >> 32).unwrap_or_default();
-    Identity::made_up(&format!("evenkeel-operator.{namespace}"), unique)
+    Identity::synthetic(&format!("evenkeel-operator.{namespace}"), unique)
 }

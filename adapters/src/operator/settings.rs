@@ -246,7 +246,7 @@ mod tests {
         let plain = parse(json!({})).expect("valid").file;
         assert_eq!(format!("{file:?}"), format!("{plain:?}"));
         assert_eq!((file.cluster, file.lease), (ClusterKind::Kube, true));
-        assert!(file.namespace.is_none() && file.owner.is_none() && file.weather.is_none());
+        assert!(file.namespace.is_none() && file.owner.is_none() && file.fault_profile().is_none());
     }
 
     #[test]

@@ -255,9 +255,11 @@ mod tests {
     async fn start(stored: impl Fn(String) -> serde_json::Value) -> (Workers, u64) {
         let text = "fleet: f\ngroups: {a: {target: 2, image: i, self_reporting: true}}";
         let file = file::parse(text, "").expect("valid");
-        let template = file.groups["a"].wish.template;
+        let template = file.groups["a"].desired().template;
         let builder = Fleet::builder("f").config(file.config.clone());
-        let builder = builder.templates(file.templates()).wish(file.wishes());
+        let builder = builder
+            .templates(file.templates())
+            .desired_groups(file.desired_groups());
         let cluster = FakeCluster::new(World::new(WorldConfig::default()), "f");
         let mut running = builder.start(Arc::new(cluster)).expect("fleet starts");
         let handle = running.handle.clone();
@@ -281,7 +283,7 @@ mod tests {
 
     /// Returns how many workers are ready and how many are busy.
     async fn counts(workers: &Workers) -> (u64, u64) {
-        let group = &workers.handle.look().await.groups["a"];
+        let group = &workers.handle.fleet_status().await.groups["a"];
         (group.ready, group.busy)
     }
 
@@ -316,7 +318,7 @@ mod tests {
                 is_expected: true,
                 result,
             });
-            let group = &workers.handle.look().await.groups["a"];
+            let group = &workers.handle.fleet_status().await.groups["a"];
             assert_eq!((group.ready, group.idle), (ready, u64::from(is_idle)));
             assert_eq!(workers.probe_error().is_none(), is_idle);
         }

@@ -6,7 +6,7 @@ use super::{
     lanes::Lanes,
     marks::{self, PendingMark},
     model::{
-        End, GroupLine, Kind, Mark, Names, Page, Point, Request, Source, Standing, Step, Verdict,
+        End, GroupLine, Kind, Mark, Names, Page, Point, Request, Source, Step, Verdict, VerdictKind,
     },
     process::ReplayedProcess,
 };
@@ -404,9 +404,12 @@ impl Builder {
 
 fn replay_verdict(differs: Option<(Time, String)>) -> Verdict {
     let (standing, message) = match &differs {
-        None => (Standing::Well, "the replay matches the record".to_owned()),
+        None => (
+            VerdictKind::Well,
+            "the replay matches the record".to_owned(),
+        ),
         Some((_, difference)) => (
-            Standing::Differs,
+            VerdictKind::Differs,
             format!("the replay with this version differs from the record: {difference}"),
         ),
     };

@@ -6,10 +6,10 @@ pub use crate::messages::{action, cause, finding, why};
 use evenkeel_core::{
     Input, Output, ends,
     input::{
-        ContainerView, DesiredChange, EngineReport, Failure, KillReason, LeaseNews, Outcome,
+        ContainerView, DesiredChange, EngineReport, Failure, KillReason, LeaseResult, Outcome,
         PodView, WatchEnd, WatchEvent,
     },
-    output::{Cause, Evidence, LeaseWish, Notice},
+    output::{Cause, Evidence, LeaseOperation, Notice},
 };
 use std::{collections::BTreeMap, fmt::Write as _};
 
@@ -67,7 +67,7 @@ pub fn watch_end(end: &WatchEnd) -> String {
 /// Describes a change of the desired state.
 pub fn desired(change: &DesiredChange) -> String {
     let mut parts = Vec::new();
-    let targets = |groups: &std::collections::BTreeMap<_, evenkeel_core::input::GroupWish>| {
+    let targets = |groups: &std::collections::BTreeMap<_, evenkeel_core::input::DesiredGroup>| {
         let items = groups
             .iter()
             .map(|(group, spec): (&evenkeel_core::Group, _)| format!("{group} {}", spec.target));
@@ -141,16 +141,16 @@ pub fn engine(report: &EngineReport) -> String {
 }
 
 /// Describes the result of a lease request.
-pub fn lease_result(result: &LeaseNews) -> String {
+pub fn lease_result(result: &LeaseResult) -> String {
     match result {
-        LeaseNews::Held { incarnation, .. } => {
+        LeaseResult::Held { incarnation, .. } => {
             format!("acquired the lease: incarnation {incarnation}")
         }
-        LeaseNews::Renewed { .. } => "renewed the lease".to_owned(),
-        LeaseNews::HeldByOther => "another controller holds the lease".to_owned(),
-        LeaseNews::Lost => "lost the lease to another controller".to_owned(),
-        LeaseNews::Gone => "released the lease".to_owned(),
-        LeaseNews::Failed(error) => format!("the lease request failed: {}", failure(error)),
+        LeaseResult::Renewed { .. } => "renewed the lease".to_owned(),
+        LeaseResult::HeldByOther => "another controller holds the lease".to_owned(),
+        LeaseResult::Lost => "lost the lease to another controller".to_owned(),
+        LeaseResult::Gone => "released the lease".to_owned(),
+        LeaseResult::Failed(error) => format!("the lease request failed: {}", failure(error)),
     }
 }
 
@@ -227,13 +227,13 @@ pub fn output(output: &Output) -> String {
 }
 
 /// Describes a lease request.
-pub fn lease_request(request: &LeaseWish) -> &'static str {
+pub fn lease_request(request: &LeaseOperation) -> &'static str {
     match request {
-        LeaseWish::Take => "acquire the lease",
-        LeaseWish::Renew { memory: None, .. } => "renew the lease",
-        LeaseWish::Renew { .. } => "renew the lease and save the checkpoint",
-        LeaseWish::GiveUp => "release the lease",
-        LeaseWish::Remove => "delete the lease",
+        LeaseOperation::Take => "acquire the lease",
+        LeaseOperation::Renew { memory: None, .. } => "renew the lease",
+        LeaseOperation::Renew { .. } => "renew the lease and save the checkpoint",
+        LeaseOperation::GiveUp => "release the lease",
+        LeaseOperation::Remove => "delete the lease",
     }
 }
 
@@ -254,7 +254,7 @@ pub fn notice(notice: &Notice) -> String {
 pub fn evidence(cause: &Cause, evidence: &Evidence) -> String {
     let mut parts = Vec::new();
     let end = ends::of(cause, evidence).filter(|end| !end.is_plain());
-    parts.extend(end.map(|end| end.says.to_owned()));
+    parts.extend(end.map(|end| end.explanation().to_owned()));
     if let Some(phase) = evidence.phase {
         parts.push(format!("phase {phase:?}"));
     }

@@ -7,7 +7,7 @@ use super::{
 use evenkeel_core::{
     ExecutorId, Input, Output, Span, Time,
     flight::Step,
-    input::{DesiredChange, EngineReport, LeaseNews, Outcome, WatchEnd, WatchEvent},
+    input::{DesiredChange, EngineReport, LeaseResult, Outcome, WatchEnd, WatchEvent},
     output::{Action, Notice},
 };
 
@@ -61,10 +61,10 @@ fn input_marks(input: &Input, answered: Option<&OpenRequest>) -> Vec<PendingMark
             Some(*id),
             describe::engine(report),
         )],
-        Input::Lease(result @ (LeaseNews::Held { .. } | LeaseNews::Lost | LeaseNews::Gone)) => {
-            one(Kind::Lease, describe::lease_result(result))
-        }
-        Input::Lease(result @ LeaseNews::Failed(_)) => {
+        Input::Lease(
+            result @ (LeaseResult::Held { .. } | LeaseResult::Lost | LeaseResult::Gone),
+        ) => one(Kind::Lease, describe::lease_result(result)),
+        Input::Lease(result @ LeaseResult::Failed(_)) => {
             one(Kind::Trouble, describe::lease_result(result))
         }
         Input::Listed {

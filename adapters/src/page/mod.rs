@@ -32,9 +32,9 @@ mod write;
 pub use builder::{Builder, Limits};
 pub use model::{
     Change, End, GroupLine, Kind, Lane, LeftOut, Mark, Names, Page, Point, Process, Request,
-    Source, Standing, State, Step, Verdict,
+    Source, State, Step, Verdict, VerdictKind,
 };
-pub use write::NotWritten;
+pub use write::WriteError;
 
 use crate::shell::{ReplayError, open_record};
 use std::{
@@ -139,3 +139,11 @@ fn escape_html(plain: &str) -> String {
         .replace('"', "&quot;")
         .replace('{', "&#123;")
 }
+
+// Old names. Enums are re-exported, because variants cannot be imported through a type alias.
+#[deprecated = "renamed to `VerdictKind`"]
+#[doc(hidden)]
+pub use self::VerdictKind as Standing;
+#[deprecated = "renamed to `WriteError`"]
+#[doc(hidden)]
+pub use self::WriteError as NotWritten;

@@ -63,7 +63,7 @@ pub enum Source {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Verdict {
     /// The kind of result.
-    pub standing: Standing,
+    pub standing: VerdictKind,
     /// The name of the violated invariant, if any.
     pub invariant: Option<String>,
     /// A description of the result.
@@ -75,7 +75,7 @@ pub struct Verdict {
 /// The kind of result of a simulation run or replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Standing {
+pub enum VerdictKind {
     /// No invariant was violated, or the replay matches the flight record.
     Well,
     /// An invariant was violated.

@@ -11,7 +11,7 @@ use super::{
 use evenkeel_core::{
     ActionId, Controller, Input, Output, RequestId, Time,
     flight::{Difference, Head, Replay, Step},
-    input::{LeaseNews, WatchEvent},
+    input::{LeaseResult, WatchEvent},
 };
 use std::collections::BTreeMap;
 
@@ -73,7 +73,7 @@ impl ReplayedProcess {
     /// Returns the difference if the outputs do not match the record.
     pub fn replay_step(&mut self, at: Time, step: &Step) -> Result<(), Difference> {
         let result = self.replay.step(step);
-        if let Input::Lease(LeaseNews::Held { until, .. } | LeaseNews::Renewed { until }) =
+        if let Input::Lease(LeaseResult::Held { until, .. } | LeaseResult::Renewed { until }) =
             &step.input
         {
             self.held_until = *until;

@@ -12,7 +12,7 @@ const PAGE_PREFIX: &str = "<!doctype html>\n<!-- A page of Evenkeel. -->\n";
 
 /// The error returned if a page cannot be written to a file.
 #[derive(Debug, thiserror::Error)]
-pub enum NotWritten {
+pub enum WriteError {
     /// The file exists and is not a page.
     #[error("the file exists and is not an Evenkeel page; choose another path")]
     NoPage,
@@ -27,11 +27,11 @@ impl Page {
     ///
     /// # Errors
     /// Returns an error if `path` is some other file or cannot be written.
-    pub fn write(&self, path: &Path) -> Result<(), NotWritten> {
+    pub fn write(&self, path: &Path) -> Result<(), WriteError> {
         let metadata = path.metadata().ok();
         let has_content = metadata.is_some_and(|metadata| metadata.is_file() && metadata.len() > 0);
         if has_content && !is_page(path) {
-            return Err(NotWritten::NoPage);
+            return Err(WriteError::NoPage);
         }
         let html = self.html().map_err(io::Error::from)?;
         let mut options = OpenOptions::new();

@@ -2,7 +2,7 @@
 //! exits.
 
 use super::{log_reader::LogReader, node::Node};
-use crate::port::{LogError, LogText, LogWish};
+use crate::port::{LogError, LogParams, LogText};
 use evenkeel_core::Name;
 use futures::stream::{self, StreamExt};
 use std::{io, sync::Arc, time::Duration};
@@ -23,7 +23,7 @@ struct LogStream {
 }
 
 /// Opens a stream of the pod's log.
-pub(super) fn open(node: &Arc<Node>, pod: &str, options: LogWish) -> Result<LogText, LogError> {
+pub(super) fn open(node: &Arc<Node>, pod: &str, options: LogParams) -> Result<LogText, LogError> {
     let reader = node.state_dir.logs.open_reader(pod, options.tail);
     let reader = reader.map_err(|error| match error.kind() {
         io::ErrorKind::NotFound => LogError::Gone,

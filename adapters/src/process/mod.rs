@@ -57,9 +57,9 @@ pub(crate) use self::{node::NODE, proxy::Proxy};
 
 use self::{node::Node, program::Program, state_dir::StateDir, table::ProcessTable};
 use crate::{
-    api::waits::Waits,
+    api::waits::PendingReason,
     port::{
-        Cluster, Lease, LeaseError, LeaseRequest, ListWish, LogError, LogText, LogWish, Request,
+        Cluster, Lease, LeaseError, LeaseRequest, ListParams, LogError, LogParams, LogText, Request,
     },
     store::{SharedStore, StoreClient},
     template::{FieldPath, PodTemplate, modify_manifest},
@@ -126,7 +126,7 @@ impl ProcessCluster {
     ///
     /// # Errors
     /// Fails if the state directory cannot be read.
-    pub async fn look(state: &Path, fleet: &str) -> Result<(Listing, Option<Lease>), Failure> {
+    pub async fn inspect(state: &Path, fleet: &str) -> Result<(Listing, Option<Lease>), Failure> {
         let store = Arc::new(SharedStore::new());
         let stored = state_dir::scan_pods(state).map_err(|_| Failure::Unreachable)?;
         let stored = stored.into_iter().flatten();
@@ -138,7 +138,7 @@ impl ProcessCluster {
             let _ = pods::restore(&store, &pod);
         }
         let listing = StoreClient::new(&store, fleet)
-            .list(ListWish::default())
+            .list(ListParams::default())
             .await?;
         Ok((listing, state_dir::read_lease(state, fleet)))
     }
@@ -161,7 +161,7 @@ impl ProcessCluster {
     /// Returns why pods with this template cannot currently run on this machine, such as a missing
     /// executable, or `None` if no problem is found.
     #[must_use]
-    pub fn lacks(template: &PodTemplate) -> Option<String> {
+    pub fn start_problem(template: &PodTemplate) -> Option<String> {
         match Program::from_manifest(&template.value().to_string()) {
             Ok(program) => program.start_problem(),
             Err(message) => Some(message),
@@ -170,7 +170,7 @@ impl ProcessCluster {
 
     /// Returns the fields of `template` that have no effect on processes.
     #[must_use]
-    pub fn ignores(template: &PodTemplate) -> Vec<FieldPath> {
+    pub fn ignored_fields(template: &PodTemplate) -> Vec<FieldPath> {
         Program::ignored_fields(template.value())
     }
 
@@ -213,7 +213,7 @@ impl Cluster for ProcessCluster {
         Some(format!("this machine, with its state in {state}"))
     }
 
-    async fn list(&self, options: ListWish) -> Result<Listing, Failure> {
+    async fn list(&self, options: ListParams) -> Result<Listing, Failure> {
         let _ = self.node.ensure_locked();
         self.api().list(options).await
     }
@@ -261,7 +261,7 @@ impl Cluster for ProcessCluster {
                     .state_dir
                     .handle_lease_while_locked_out(self.fleet(), &request);
             }
-            // `kept_by` explains the conflict.
+            // `lease_blocker` explains the conflict.
             Err(error) if error.kind() == io::ErrorKind::ResourceBusy => {
                 return Err(LeaseError::Conflict);
             }
@@ -288,6 +288,10 @@ impl Cluster for ProcessCluster {
     }
 
     fn kept_by(&self) -> Option<String> {
+        self.lease_blocker()
+    }
+
+    fn lease_blocker(&self) -> Option<String> {
         let state = self.node.state_dir.path().display();
         match self.node.ensure_locked() {
             Ok(false) => Some(format!(
@@ -300,7 +304,7 @@ impl Cluster for ProcessCluster {
         }
     }
 
-    fn waits_for(&self, pod: &str) -> Option<Waits> {
+    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
         self.api().waits_for(pod)
     }
 
@@ -308,7 +312,7 @@ impl Cluster for ProcessCluster {
         self.node.state_dir.logs.tail(pod)
     }
 
-    async fn log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
+    async fn log(&self, pod: &str, options: LogParams) -> Result<LogText, LogError> {
         log_stream::open(&self.node, pod, options)
     }
 

@@ -11,7 +11,7 @@
 mod problems;
 mod throttle;
 
-pub use throttle::Pace;
+pub use throttle::EventIntervals;
 
 use self::{
     problems::{Observations, Refusals, collect_problems},
@@ -34,10 +34,10 @@ use tokio::{
 const MIN_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Writes Kubernetes Events about a fleet's problems until the fleet ends or the reporter is
-/// dropped. Pass each of the fleet's [`Event`]s to [`tell`](Self::tell).
+/// dropped. Pass each of the fleet's [`Event`]s to [`observe`](Self::observe).
 ///
 /// Requires the verbs `create` and `patch` on `events.events.k8s.io`. If they are missing,
-/// [`trouble`](Self::trouble) returns a warning once.
+/// [`next_warning`](Self::next_warning) returns a warning once.
 #[derive(Debug)]
 pub struct Reporter {
     observations: watch::Sender<Observations>,
@@ -53,7 +53,7 @@ impl Reporter {
         cluster: Arc<KubeCluster>,
         owner: Option<OwnerReference>,
         handle: &Handle,
-        pace: Pace,
+        pace: EventIntervals,
     ) -> Self {
         let (observations, observations_rx) = watch::channel(Observations::default());
         let (warning_tx, warning_rx) = mpsc::channel(1);
@@ -75,14 +75,14 @@ impl Reporter {
 
     /// Passes a fleet event to the reporter. It uses diagnostics and executor failures, which the
     /// status does not include.
-    pub fn tell(&self, event: &Event) {
+    pub fn observe(&self, event: &Event) {
         match event {
             Event::Trouble(diagnostic) => {
-                let Some(operation) = diagnostic.of else {
+                let Some(operation) = diagnostic.operation() else {
                     return;
                 };
                 self.observations.send_modify(|observations| {
-                    if diagnostic.over {
+                    if diagnostic.is_resolved() {
                         observations.failing_operations.remove(operation);
                     } else {
                         observations
@@ -101,7 +101,7 @@ impl Reporter {
 
     /// Waits for a warning that Events cannot be written. Returns a warning at most once, and
     /// `None` after that or when the reporter stops. Cancellation-safe.
-    pub async fn trouble(&mut self) -> Option<String> {
+    pub async fn next_warning(&mut self) -> Option<String> {
         self.warning_rx.recv().await
     }
 }

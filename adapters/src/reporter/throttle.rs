@@ -9,14 +9,14 @@ pub(super) const RECOVERED: &str = "Recovered";
 
 /// Controls how soon and how often a [`Reporter`](super::Reporter) writes an Event for a problem.
 #[derive(Clone, Copy, Debug)]
-pub struct Pace {
+pub struct EventIntervals {
     /// How long a problem must persist before it is reported.
     pub lasts: Duration,
     /// Interval between repeated Events for the same kind of problem.
     pub again: Duration,
 }
 
-impl Default for Pace {
+impl Default for EventIntervals {
     /// Reports a problem after 10 seconds and repeats it every 5 minutes, because Kubernetes
     /// deletes Events after an hour.
     fn default() -> Self {
@@ -29,7 +29,7 @@ impl Default for Pace {
 
 /// Tracks recent problems and decides when each is due to be reported.
 pub(super) struct Throttle {
-    pace: Pace,
+    pace: EventIntervals,
     problems: BTreeMap<String, Problem>,
     /// Whether a problem has been reported and the `Recovered` Event is still outstanding.
     recovery_pending: bool,
@@ -45,7 +45,7 @@ struct Problem {
 }
 
 impl Problem {
-    fn due_at(&self, pace: Pace) -> Option<Instant> {
+    fn due_at(&self, pace: EventIntervals) -> Option<Instant> {
         let first_due = self.since + pace.lasts;
         let next_due = self
             .reported_at
@@ -57,7 +57,7 @@ impl Problem {
 }
 
 impl Throttle {
-    pub(super) fn new(pace: Pace) -> Self {
+    pub(super) fn new(pace: EventIntervals) -> Self {
         Self {
             pace,
             problems: BTreeMap::new(),
@@ -137,7 +137,7 @@ mod tests {
         problems_at: impl Fn(u64) -> Vec<&'static str>,
     ) -> Vec<(u64, String)> {
         let start = Instant::now();
-        let mut throttle = Throttle::new(Pace::default());
+        let mut throttle = Throttle::new(EventIntervals::default());
         let mut reported = Vec::new();
         for second in 0..seconds {
             let now = start + Duration::from_secs(second);

@@ -29,7 +29,7 @@ use evenkeel_core::{
     Config, Controller, Group, Input, Name, Span,
     config::{Fallback, GroupConfig},
     flight::Head,
-    input::{DesiredChange, GroupWish, Shutdown},
+    input::{DesiredChange, DesiredGroup, Shutdown},
 };
 use futures::FutureExt;
 use std::{
@@ -137,7 +137,7 @@ impl FleetBuilder {
     ) -> Self {
         let group = group.into();
         let templates = &mut self.desired.requests_mut().templates;
-        let desired_group = GroupWish {
+        let desired_group = DesiredGroup {
             target,
             maximum: None,
             template: templates.insert(group.clone(), template),
@@ -151,7 +151,7 @@ impl FleetBuilder {
         let group = group.into();
         let earlier_target = self.desired.groups.get(&group).map(|group| group.target);
         let templates = &mut self.desired.requests_mut().templates;
-        let desired_group = GroupWish {
+        let desired_group = DesiredGroup {
             target: spec.target.or(earlier_target).unwrap_or(0),
             maximum: spec.maximum,
             template: templates.insert(group.clone(), spec.template),
@@ -207,7 +207,8 @@ impl FleetBuilder {
         self
     }
 
-    /// Adds many templates at once, for [`wish`](Self::wish) and the config to refer to by hash.
+    /// Adds many templates at once, for [`desired_groups`](Self::desired_groups) and the config to
+    /// refer to by hash.
     pub fn templates(mut self, templates: Templates) -> Self {
         self.desired.requests_mut().templates.merge(templates);
         self
@@ -215,7 +216,7 @@ impl FleetBuilder {
 
     /// Adds many groups at once, each with its target and the hash of its template. A group that
     /// was added earlier is replaced if it has the same name, and kept otherwise.
-    pub fn wish(mut self, groups: BTreeMap<Group, GroupWish>) -> Self {
+    pub fn desired_groups(mut self, groups: BTreeMap<Group, DesiredGroup>) -> Self {
         self.desired.groups.extend(groups);
         self
     }
@@ -311,8 +312,8 @@ impl FleetBuilder {
     /// Sets whether [`Event::Action`](super::Event::Action) and
     /// [`Event::Answer`](super::Event::Answer) are emitted for each write to the cluster. Off by
     /// default.
-    pub fn effects(mut self, effects: bool) -> Self {
-        self.effects = effects;
+    pub fn emit_actions(mut self, enabled: bool) -> Self {
+        self.effects = enabled;
         self
     }
 
@@ -332,7 +333,7 @@ impl FleetBuilder {
 
     /// Sets the default shutdown mode: what `evenkeel stop` does with the executors when no mode is
     /// given.
-    pub fn usual_shutdown(mut self, mode: Shutdown) -> Self {
+    pub fn default_shutdown(mut self, mode: Shutdown) -> Self {
         self.desired.default_shutdown = Some(mode);
         self
     }

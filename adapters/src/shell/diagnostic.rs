@@ -1,6 +1,6 @@
 //! The diagnostics that a fleet emits for its operator, and their wording.
 
-use super::reporting::pending_reasons::Said;
+use super::reporting::pending_reasons::ReasonSummary;
 use crate::{
     api::{pod::OwnerReference, quantity::binary},
     meaning, messages,
@@ -101,7 +101,7 @@ pub enum Diagnostic {
         /// The category under which the status lists the missing executors.
         unmet: Unmet,
         /// The cluster's message, and the number of executors that it affects.
-        reason: Said,
+        reason: ReasonSummary,
     },
     /// The driver may not list Events, so it cannot explain why some executors are stuck.
     ListEventsForbidden,
@@ -174,7 +174,7 @@ pub enum Operation {
 }
 
 impl Operation {
-    /// Returns the description that messages and [`Trouble::of`] use.
+    /// Returns the description that messages and [`Warning::operation`] use.
     const fn description(self) -> &'static str {
         match self {
             Self::List => "listing the pods",
@@ -331,17 +331,34 @@ fn describe_grant(grant: Grant) -> String {
 /// A warning for the operator. [`diagnostic`](Self::diagnostic) returns what happened, and
 /// `Display` gives the message. Two warnings are equal if their fields and messages are.
 #[derive(Clone, Debug, Eq)]
-pub struct Trouble {
+pub struct Warning {
     /// The operation that is being retried, such as `listing the pods`, or `None` for a one-time
     /// message.
+    #[deprecated = "use `operation()`"]
     pub of: Option<&'static str>,
     /// Whether the operation has recovered.
+    #[deprecated = "use `is_resolved()`"]
     pub over: bool,
     message: String,
     diagnostic: Option<Box<Diagnostic>>,
 }
 
-impl Trouble {
+impl Warning {
+    /// Returns the operation that is being retried, such as `listing the pods`, or `None` for a
+    /// one-time message.
+    #[allow(deprecated, reason = "the field keeps its old name")]
+    #[must_use]
+    pub fn operation(&self) -> Option<&'static str> {
+        self.of
+    }
+
+    /// Returns `true` if the [`operation`](Self::operation) has recovered.
+    #[allow(deprecated, reason = "the field keeps its old name")]
+    #[must_use]
+    pub fn is_resolved(&self) -> bool {
+        self.over
+    }
+
     /// Returns what happened. Every warning that a fleet emits has a diagnostic; one that was
     /// created from a `String` has none.
     #[must_use]
@@ -350,19 +367,21 @@ impl Trouble {
     }
 }
 
-impl PartialEq for Trouble {
+#[allow(deprecated, reason = "the fields keep their old names")]
+impl PartialEq for Warning {
     fn eq(&self, other: &Self) -> bool {
         (self.of, self.over, &self.message) == (other.of, other.over, &other.message)
     }
 }
 
-impl fmt::Display for Trouble {
+impl fmt::Display for Warning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.message)
     }
 }
 
-impl From<String> for Trouble {
+#[allow(deprecated, reason = "the fields keep their old names")]
+impl From<String> for Warning {
     /// Creates a one-time warning that is not tied to an operation.
     fn from(message: String) -> Self {
         Self {
@@ -374,7 +393,8 @@ impl From<String> for Trouble {
     }
 }
 
-impl From<Diagnostic> for Trouble {
+#[allow(deprecated, reason = "the fields keep their old names")]
+impl From<Diagnostic> for Warning {
     fn from(diagnostic: Diagnostic) -> Self {
         let (operation, over) = match diagnostic {
             Diagnostic::OperationFailed { operation, .. } => (Some(operation), false),
@@ -431,12 +451,12 @@ mod tests {
     }
 
     #[test]
-    fn trouble_fields_follow_the_diagnostic() {
+    fn warning_fields_follow_the_diagnostic() {
         let fields = |diagnostic: Diagnostic| {
-            let trouble = Trouble::from(diagnostic.clone());
-            assert_eq!(trouble.diagnostic(), Some(&diagnostic));
-            assert_eq!(trouble.to_string(), diagnostic.to_string());
-            (trouble.of, trouble.over)
+            let warning = Warning::from(diagnostic.clone());
+            assert_eq!(warning.diagnostic(), Some(&diagnostic));
+            assert_eq!(warning.to_string(), diagnostic.to_string());
+            (warning.operation(), warning.is_resolved())
         };
         let (operation, failure) = (Operation::Lease, Failure::Forbidden);
         let lease = Some("keeping the lease");
@@ -452,11 +472,11 @@ mod tests {
     }
 
     #[test]
-    fn trouble_equals_one_created_from_its_message() {
-        let trouble = Trouble::from(Diagnostic::PodsRestricted);
-        let from_message = Trouble::from(trouble.to_string());
+    fn warning_equals_one_created_from_its_message() {
+        let warning = Warning::from(Diagnostic::PodsRestricted);
+        let from_message = Warning::from(warning.to_string());
         assert_eq!(from_message.diagnostic(), None);
-        assert_eq!(from_message, trouble);
-        assert_ne!(Trouble::from("other".to_owned()), trouble);
+        assert_eq!(from_message, warning);
+        assert_ne!(Warning::from("other".to_owned()), warning);
     }
 }

@@ -2,7 +2,7 @@
 //! events, and a future for completion.
 
 use super::{
-    diagnostic::{Diagnostic, Trouble},
+    diagnostic::{Diagnostic, Warning},
     groups::{
         desired::{DesiredState, GroupError},
         rolls::Rolls,
@@ -13,12 +13,12 @@ use super::{
 };
 use crate::{
     lock::lock,
-    port::{Cluster, LogError, LogText, LogWish},
+    port::{Cluster, LogError, LogParams, LogText},
     template::Template,
 };
 use evenkeel_core::{
     ActionId, Details, ExecutorId, Group, Input, Name, Span, Status, Time,
-    input::{DesiredChange, EngineReport, GroupWish, KillReason, Outcome, Shutdown},
+    input::{DesiredChange, DesiredGroup, EngineReport, KillReason, Outcome, Shutdown},
     output::{Action, Cause, Notice},
     types::ID_PART_MAX,
 };
@@ -106,7 +106,7 @@ pub enum Event {
     /// A notice for the engine, for example that an executor started or was lost.
     Notice(Notice),
     /// A write to the cluster is starting. Emitted only with
-    /// [`FleetBuilder::effects`](super::FleetBuilder::effects).
+    /// [`FleetBuilder::emit_actions`](super::FleetBuilder::emit_actions).
     Action {
         /// The action's id, repeated in the matching [`Event::Answer`].
         id: ActionId,
@@ -114,7 +114,7 @@ pub enum Event {
         action: Action,
     },
     /// The result of a write to the cluster. Emitted only with
-    /// [`FleetBuilder::effects`](super::FleetBuilder::effects).
+    /// [`FleetBuilder::emit_actions`](super::FleetBuilder::emit_actions).
     Answer {
         /// The id of the matching [`Event::Action`].
         id: ActionId,
@@ -122,18 +122,24 @@ pub enum Event {
         outcome: Outcome,
     },
     /// A diagnostic for the operator, for example that the connection to the cluster failed or
-    /// recovered. To match on it, use [`Event::diagnostic`].
-    Trouble(Trouble),
+    /// recovered. To match on it, use [`Event::warning`] or [`Event::diagnostic`].
+    Trouble(Warning),
 }
 
 impl Event {
-    /// Returns the diagnostic of an [`Event::Trouble`], or `None` for any other event.
+    /// Returns the warning that this event carries, or `None` for any other event.
     #[must_use]
-    pub fn diagnostic(&self) -> Option<&Diagnostic> {
+    pub fn warning(&self) -> Option<&Warning> {
         match self {
-            Self::Trouble(trouble) => trouble.diagnostic(),
+            Self::Trouble(warning) => Some(warning),
             _ => None,
         }
+    }
+
+    /// Returns the diagnostic of a [warning](Self::warning), or `None` for any other event.
+    #[must_use]
+    pub fn diagnostic(&self) -> Option<&Diagnostic> {
+        self.warning()?.diagnostic()
     }
 }
 
@@ -324,7 +330,7 @@ impl Handle {
             let path = requests.claim_paths.get(&group).cloned();
             self.set_group_config(&mut desired, &group, group_config, path)?;
         }
-        let desired_group = GroupWish {
+        let desired_group = DesiredGroup {
             target,
             maximum: desired
                 .groups
@@ -389,7 +395,7 @@ impl Handle {
         desired: &mut DesiredState,
         group: Group,
         template: Template,
-        mut desired_group: GroupWish,
+        mut desired_group: DesiredGroup,
     ) -> Result<(), Closed> {
         desired_group.template = desired.add_template(&group, template);
         let mut change = DesiredChange::default();
@@ -498,21 +504,21 @@ impl Handle {
     }
 
     /// Returns the default shutdown mode, which `evenkeel stop` uses when no mode is given. See
-    /// [`usual_shutdown`](super::FleetBuilder::usual_shutdown).
+    /// [`default_shutdown`](super::FleetBuilder::default_shutdown).
     #[must_use]
-    pub fn usual_shutdown(&self) -> Option<Shutdown> {
+    pub fn default_shutdown(&self) -> Option<Shutdown> {
         lock(&self.desired).default_shutdown
     }
 
     /// Sets the default shutdown mode, which `evenkeel stop` uses when no mode is given.
-    pub fn set_usual_shutdown(&self, mode: Shutdown) {
+    pub fn set_default_shutdown(&self, mode: Shutdown) {
         lock(&self.desired).default_shutdown = Some(mode);
     }
 
     /// Returns the mode of the shutdown in progress, regardless of what requested it, or `None` if
     /// the fleet is not shutting down.
     #[must_use]
-    pub fn shutdown_asked(&self) -> Option<Shutdown> {
+    pub fn requested_shutdown(&self) -> Option<Shutdown> {
         lock(&self.desired).shutdown
     }
 
@@ -625,11 +631,11 @@ impl Handle {
         self.cluster.log_tail(&pod).await
     }
 
-    /// Reads an executor's output. With [`LogWish::follow`], streams it until the executor exits.
+    /// Reads an executor's output. With [`LogParams::follow`], streams it until the executor exits.
     ///
     /// # Errors
     /// Fails if there is no output yet or the cluster rejects the request.
-    pub async fn log(&self, executor: ExecutorId, options: LogWish) -> Result<LogText, LogError> {
+    pub async fn log(&self, executor: ExecutorId, options: LogParams) -> Result<LogText, LogError> {
         let pod = executor.pod_name(&self.fleet);
         self.cluster.log(&pod, options).await
     }
@@ -649,7 +655,7 @@ impl Handle {
     /// Like [`number_of`](Self::number_of), but for display only: it does not cause the Lease to be
     /// kept after the fleet ends.
     #[must_use]
-    pub fn number_to_tell(&self, executor: ExecutorId) -> Option<u32> {
+    pub fn display_number(&self, executor: ExecutorId) -> Option<u32> {
         self.numbers.number_of(executor)
     }
 

@@ -52,7 +52,7 @@ mod task;
 mod work;
 
 pub use builder::{Fleet, FleetBuilder, StartError};
-pub use diagnostic::{Budget, Diagnostic, Operation, Trouble};
+pub use diagnostic::{Budget, Diagnostic, Operation, Warning};
 pub use groups::{GroupSpec, desired::GroupError};
 #[cfg(feature = "http")]
 pub(crate) use handle::kill_requests;
@@ -64,7 +64,7 @@ pub use record::{
     buffer::Flight,
     flight::{ReplayError, Replayed, Sink, is_record, replay},
 };
-pub use reporting::pending_reasons::{Reasons, Said};
+pub use reporting::pending_reasons::{ReasonSummary, Reasons};
 #[cfg(feature = "http")]
 pub(crate) use task::pool_pods::PodRetention;
 
@@ -79,3 +79,11 @@ pub use self::{
     pod_names::with_default_pod_names,
     record::flight::{Steps, open as open_record},
 };
+
+// Old names.
+#[deprecated = "renamed to `ReasonSummary`"]
+#[doc(hidden)]
+pub type Said = ReasonSummary;
+#[deprecated = "renamed to `Warning`"]
+#[doc(hidden)]
+pub type Trouble = Warning;

@@ -7,10 +7,10 @@
 
 use super::lease::numbers::Numbers;
 use crate::{
-    api::{pod::OwnerReference, waits::Waits},
+    api::{pod::OwnerReference, waits::PendingReason},
     lock::lock,
     port::{
-        Cluster, Lease, LeaseError, LeaseRequest, ListWish, LogError, LogText, LogWish, Request,
+        Cluster, Lease, LeaseError, LeaseRequest, ListParams, LogError, LogParams, LogText, Request,
     },
     template::modify_manifest,
 };
@@ -148,12 +148,16 @@ impl NumberedPods {
 #[async_trait]
 #[deny(clippy::missing_trait_methods)]
 impl Cluster for NumberedPods {
-    async fn list(&self, options: ListWish) -> Result<Listing, Failure> {
+    async fn list(&self, options: ListParams) -> Result<Listing, Failure> {
         let listing = self.cluster.list(options).await?;
         Ok(self.names.translate_listing(listing))
     }
 
-    async fn list_within(&self, options: ListWish, timeout: Duration) -> Result<Listing, Failure> {
+    async fn list_within(
+        &self,
+        options: ListParams,
+        timeout: Duration,
+    ) -> Result<Listing, Failure> {
         let listing = self.cluster.list_within(options, timeout).await?;
         Ok(self.names.translate_listing(listing))
     }
@@ -202,15 +206,20 @@ impl Cluster for NumberedPods {
         self.cluster.annotate(&pod, uid, annotations).await
     }
 
-    fn waits_for(&self, pod: &str) -> Option<Waits> {
+    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
         self.cluster.waits_for(&self.names.actual(pod))
     }
 
-    async fn told_of(&self, pod: &str) -> Result<Option<Waits>, Failure> {
+    #[allow(deprecated, reason = "forwards the old method")]
+    async fn told_of(&self, pod: &str) -> Result<Option<PendingReason>, Failure> {
         self.cluster.told_of(&self.names.actual(pod)).await
     }
 
-    async fn reason_from_events(&self, pod: &str, uid: &Uid) -> Result<Option<Waits>, Failure> {
+    async fn reason_from_events(
+        &self,
+        pod: &str,
+        uid: &Uid,
+    ) -> Result<Option<PendingReason>, Failure> {
         let pod = self.names.actual(pod);
         self.cluster.reason_from_events(&pod, uid).await
     }
@@ -219,7 +228,7 @@ impl Cluster for NumberedPods {
         self.cluster.log_tail(&self.names.actual(pod)).await
     }
 
-    async fn log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
+    async fn log(&self, pod: &str, options: LogParams) -> Result<LogText, LogError> {
         self.cluster.log(&self.names.actual(pod), options).await
     }
 
@@ -260,7 +269,11 @@ impl Cluster for NumberedPods {
     }
 
     fn kept_by(&self) -> Option<String> {
-        self.cluster.kept_by()
+        self.lease_blocker()
+    }
+
+    fn lease_blocker(&self) -> Option<String> {
+        self.cluster.lease_blocker()
     }
 
     fn zone_of(&self, node: &str) -> Option<String> {

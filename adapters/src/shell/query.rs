@@ -30,8 +30,8 @@ impl Handle {
     }
 
     /// Returns the groups of a recent `status` with their precise reasons and queued executors.
-    /// Unlike [`look`](Self::look), this does not wait, and omits the cluster's messages, costs and
-    /// the numbers of busy and idle workers.
+    /// Unlike [`fleet_status`](Self::fleet_status), this does not wait, and omits the cluster's
+    /// messages, costs and the numbers of busy and idle workers.
     #[must_use]
     pub fn group_views(&self, status: &Status) -> BTreeMap<Group, GroupView> {
         let details = self.details.borrow().clone();
@@ -103,7 +103,7 @@ impl Handle {
 
     /// Returns the full fleet status, including pending reasons and costs, as served by the control
     /// API. After the fleet has ended, returns the last status without those details.
-    pub async fn look(&self) -> FleetStatus {
+    pub async fn fleet_status(&self) -> FleetStatus {
         let response = query(&self.inputs, Message::SnapshotAndStatus).await.ok();
         let (status, details) = match &response {
             Some((_, status, details)) => (status.clone(), details.clone()),
@@ -114,7 +114,7 @@ impl Handle {
             place: self.place(),
             now: self.now(),
             at_target: status.at_target,
-            shutdown: self.usual_shutdown(),
+            shutdown: self.default_shutdown(),
             groups: group_views(&status, &details, &self.queued()),
             problems: details.problems.iter().map(Into::into).collect(),
             findings: status.findings.iter().cloned().collect(),
@@ -161,7 +161,7 @@ impl Handle {
                 ..total.into()
             });
         }
-        let excluded = snapshot.nodes_left_out();
+        let excluded = snapshot.excluded_nodes();
         fleet_status.nodes_left_out = excluded.map(|(node, at)| (node.clone(), at)).collect();
         let in_use = snapshot.fallbacks_in_use();
         let in_use = in_use.map(|(group, in_use)| (group.clone(), in_use.into()));
@@ -204,7 +204,8 @@ impl Handle {
 
     /// Returns the executors' usage and cost as a tuple: the amount per group, the amount for
     /// groups removed before this controller started, and the time at which the limit will be
-    /// reached at the current rate. [`look`](Self::look) returns this data in named fields.
+    /// reached at the current rate. [`fleet_status`](Self::fleet_status) returns this data in named
+    /// fields.
     ///
     /// # Errors
     /// The fleet has ended.
@@ -217,9 +218,9 @@ impl Handle {
     ///
     /// # Errors
     /// The fleet has ended.
-    pub async fn nodes_left_out(&self) -> Result<BTreeMap<Name, Time>, Closed> {
+    pub async fn excluded_nodes(&self) -> Result<BTreeMap<Name, Time>, Closed> {
         let snapshot = self.snapshot().await?;
-        let excluded = snapshot.nodes_left_out();
+        let excluded = snapshot.excluded_nodes();
         Ok(excluded.map(|(node, at)| (node.clone(), at)).collect())
     }
 

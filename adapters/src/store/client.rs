@@ -13,10 +13,10 @@ use crate::{
         answer::{self, Write},
         decode, labels,
         view::view,
-        waits::{self, Waits},
+        waits::{self, PendingReason},
     },
     lock::lock,
-    port::{Cluster, Lease, LeaseError, LeaseRequest, ListWish, Request},
+    port::{Cluster, Lease, LeaseError, LeaseRequest, ListParams, Request},
 };
 use async_trait::async_trait;
 use evenkeel_core::{
@@ -151,7 +151,7 @@ impl Cluster for StoreClient {
         &self.fleet
     }
 
-    async fn list(&self, options: ListWish) -> Result<Listing, Failure> {
+    async fn list(&self, options: ListParams) -> Result<Listing, Failure> {
         let mut listing = self.list_pods(options.all)?;
         if options.claims {
             self.add_claims(&mut listing)?;
@@ -248,7 +248,7 @@ impl Cluster for StoreClient {
         result.map_err(|refused| results::lease_error(&request, &refused))
     }
 
-    fn waits_for(&self, pod: &str) -> Option<Waits> {
+    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
         waits::of_status(lock(&self.shared.store).pods.get(pod)?)
     }
 

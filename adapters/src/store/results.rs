@@ -6,7 +6,7 @@ use crate::{
         answer::{self, Refused},
         decode,
         pod::{Metadata, Pod},
-        view::NoView,
+        view::ViewError,
     },
     port::{LeaseError, LeaseRequest},
 };
@@ -37,7 +37,7 @@ pub(crate) fn empty_listing(revision: Revision) -> Listing {
 /// Converts an event of a watch, using `view` for its pod.
 pub(crate) fn watch_event(
     event: Event,
-    view: impl FnOnce(&Arc<Pod>) -> Result<PodView, NoView>,
+    view: impl FnOnce(&Arc<Pod>) -> Result<PodView, ViewError>,
 ) -> WatchEvent {
     let to_event = |pod: &Arc<Pod>, event: fn(_) -> WatchEvent| {
         view(pod).map_or_else(

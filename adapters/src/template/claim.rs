@@ -2,7 +2,7 @@
 //! (CLAIM).
 
 use super::{
-    Place, PodTemplate,
+    PodContext, PodTemplate,
     options::{CLAIM_FIELDS, remove_annotation},
 };
 use crate::api::{claim::VOLUME, labels, quantity::binary};
@@ -151,7 +151,7 @@ impl PodTemplate {
     }
 }
 
-impl Place {
+impl PodContext {
     /// Returns the JSON manifest of the claim in [`claim`](Self::claim), or `None` if there is none
     /// or the group's `config` has no claims.
     #[must_use]
@@ -202,7 +202,7 @@ fn mount(pod: &mut Value, mount: &ClaimMount) {
 /// Returns the JSON manifest of the claim called `name`. The fleet and group labels take precedence
 /// over `extra_labels`.
 pub(crate) fn claim_manifest(
-    context: &Place,
+    context: &PodContext,
     name: &str,
     claims: &Claims,
     extra_labels: &BTreeMap<String, String>,
@@ -267,8 +267,8 @@ mod tests {
         PodTemplate::from_value(json!({ "spec": spec })).expect("the template should be valid")
     }
 
-    fn context() -> Place {
-        Place {
+    fn context() -> PodContext {
+        PodContext {
             fleet: "demo".into(),
             group: "small".into(),
             owner: None,
@@ -349,7 +349,7 @@ mod tests {
         assert_eq!(template.with_claim_volume("tmp"), None);
         let template = template.with_claim_volume("spill").expect("a volume");
         assert_eq!(template.check_claim_path("/data"), Ok(()));
-        let managed_claims = |context: &Place, claim: &str| {
+        let managed_claims = |context: &PodContext, claim: &str| {
             let text = template.manifest(context, ExecutorId::new(1, 1));
             let mut pod: Value = serde_json::from_str(&text).expect("JSON");
             assert_eq!(pod["spec"], spec(claim));
@@ -362,7 +362,7 @@ mod tests {
         let name = "demo-claim-1-1";
         assert_eq!(managed_claims(&context(), name), [Name::from(name)]);
         let claim = None;
-        assert!(managed_claims(&Place { claim, ..context() }, "OnDemand").is_empty());
+        assert!(managed_claims(&PodContext { claim, ..context() }, "OnDemand").is_empty());
     }
 
     #[test]
@@ -399,7 +399,7 @@ mod tests {
             reuse: true,
             wait: false,
         };
-        let manifest = |context: &Place, claims: &Claims| -> Value {
+        let manifest = |context: &PodContext, claims: &Claims| -> Value {
             let labels = [("team", "data"), (labels::FLEET, "other")];
             let labels = labels.map(|(key, value)| (key.to_owned(), value.to_owned()));
             let text = claim_manifest(context, "demo-claim-1-1", claims, &labels.into());
@@ -421,7 +421,7 @@ mod tests {
             name: "driver".to_owned(),
             uid: "u-1".to_owned(),
         };
-        let owned = Place {
+        let owned = PodContext {
             owner: Some(owner),
             ..context()
         };

@@ -1,7 +1,7 @@
 //! Per-executor additions to a group's pod template.
 
 use super::{avoid::exclude_nodes, grant::apply_grant, protection::protect};
-use evenkeel_core::{ExecutorId, Name, Snapshot, config::More, input::Grant};
+use evenkeel_core::{ExecutorId, Name, Snapshot, config::ResourceIncrease, input::Grant};
 use serde_json::Value;
 
 /// The additions to one executor's pod, from the controller's decisions and the fleet's config.
@@ -10,7 +10,7 @@ pub(crate) struct Extras {
     /// Raised memory and disk limits, after other executors ran out (MORE).
     pub grant: Grant,
     /// The config that caps the raised disk limits.
-    pub more_disk: Option<More>,
+    pub more_disk: Option<ResourceIncrease>,
     /// The nodes to exclude (GROW-7).
     pub avoid: Vec<Name>,
     /// Whether the pod is created with the annotations that protect it from autoscalers (SPOT).
@@ -26,10 +26,10 @@ impl Extras {
     pub fn from_snapshot(
         snapshot: &Snapshot,
         executor: ExecutorId,
-        more_disk: Option<More>,
+        more_disk: Option<ResourceIncrease>,
     ) -> Self {
         let state = snapshot.executor(executor);
-        let excluded = snapshot.nodes_left_out();
+        let excluded = snapshot.excluded_nodes();
         Self {
             grant: state.map_or(Grant::default(), |state| state.grant()),
             more_disk,

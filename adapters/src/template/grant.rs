@@ -4,7 +4,7 @@
 use super::{modify_manifest, parse_bytes};
 use crate::api::quantity::binary;
 use evenkeel_core::{
-    config::{GroupConfig, More},
+    config::{GroupConfig, ResourceIncrease},
     input::Grant,
 };
 use serde_json::{Value, json};
@@ -15,7 +15,7 @@ pub(crate) fn with_grant(manifest: String, grant: Grant, config: &GroupConfig) -
     modify_manifest(manifest, |pod| apply_grant(pod, grant, config.more_disk))
 }
 
-pub(super) fn apply_grant(pod: &mut Value, grant: Grant, disk: Option<More>) {
+pub(super) fn apply_grant(pod: &mut Value, grant: Grant, disk: Option<ResourceIncrease>) {
     if grant == Grant::default() {
         return;
     }
@@ -103,7 +103,7 @@ mod tests {
     use crate::api::labels;
 
     fn config() -> GroupConfig {
-        let more = More {
+        let more = ResourceIncrease {
             percent: 150,
             max: 8 << 30,
         };

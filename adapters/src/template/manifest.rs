@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 /// The context in which a pod is created: its fleet, group, owner, engine URL and claim.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Place {
+pub struct PodContext {
     /// The fleet's name.
     pub fleet: Name,
     /// The group's name.
@@ -20,7 +20,7 @@ pub struct Place {
     pub claim: Option<ClaimMount>,
 }
 
-impl Place {
+impl PodContext {
     /// Sets the owner reference in an object's metadata. A pod in a Kueue queue must not name the
     /// owner as its controller: Kueue would treat it as part of that controller's admitted
     /// workload, and let it bypass the queue and its quota, unless the template asks for that.
@@ -42,14 +42,14 @@ impl Place {
 impl PodTemplate {
     /// Returns the JSON manifest of the executor's pod.
     #[must_use]
-    pub fn manifest(&self, context: &Place, executor: ExecutorId) -> String {
+    pub fn manifest(&self, context: &PodContext, executor: ExecutorId) -> String {
         self.render_manifest(context, self.hash(), executor, &Extras::default())
     }
 
     /// Like [`manifest`](Self::manifest), with `extras` applied and `hash` as the template label.
     pub(super) fn render_manifest(
         &self,
-        context: &Place,
+        context: &PodContext,
         hash: u64,
         executor: ExecutorId,
         extras: &Extras,
@@ -132,14 +132,14 @@ fn configure_container(container: &mut Value, variables: &[(&str, &str)]) {
 mod tests {
     use super::*;
 
-    fn pod(template: Value, context: &Place) -> Value {
+    fn pod(template: Value, context: &PodContext) -> Value {
         let template = PodTemplate::from_value(template).expect("the template should be valid");
         let text = template.manifest(context, ExecutorId::new(2, 17));
         serde_json::from_str(&text).expect("JSON")
     }
 
-    fn context() -> Place {
-        Place {
+    fn context() -> PodContext {
+        PodContext {
             fleet: "demo".into(),
             group: "small".into(),
             owner: None,
@@ -189,7 +189,7 @@ mod tests {
             {"name": "EVENKEEL_URL", "value": "http://other"}]);
         let container = |name| json!({"name": name, "image": "i", "env": env, "terminationMessagePolicy": "File"});
         let template = json!({"spec": {"containers": [container("a"), container("b")], "initContainers": [container("c")]}});
-        let context = Place {
+        let context = PodContext {
             url: Some("http://engine:1".to_owned()),
             ..context()
         };
@@ -243,7 +243,7 @@ mod tests {
                 name: "driver".to_owned(),
                 uid: "u-1".to_owned(),
             };
-            let context = Place {
+            let context = PodContext {
                 owner: Some(owner),
                 ..context()
             };

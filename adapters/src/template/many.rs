@@ -1,6 +1,6 @@
 //! The templates of all groups, indexed by group and by hash.
 
-use super::{Extras, Place, PodTemplate};
+use super::{Extras, PodContext, PodTemplate};
 use evenkeel_core::{ExecutorId, Group};
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
@@ -32,12 +32,12 @@ impl Template {
     /// Returns this template with `mark` in an annotation. This changes the hash, so existing
     /// executors are replaced.
     #[must_use]
-    pub fn anew(&self, mark: &str) -> Self {
+    pub fn with_rollout_marker(&self, mark: &str) -> Self {
         match self {
-            Self::Same(template) => Self::Same(template.anew(mark)),
+            Self::Same(template) => Self::Same(template.with_rollout_marker(mark)),
             Self::PerExecutor(make) => {
                 let (make, mark) = (make.clone(), mark.to_owned());
-                Self::per_executor(move |executor| make(executor).anew(&mark))
+                Self::per_executor(move |executor| make(executor).with_rollout_marker(&mark))
             }
         }
     }
@@ -202,14 +202,19 @@ impl Templates {
     /// Returns the pod manifest for `executor` from the template with the given hash, or `None` if
     /// there is no such template.
     #[must_use]
-    pub fn manifest(&mut self, context: &Place, hash: u64, executor: ExecutorId) -> Option<String> {
+    pub fn manifest(
+        &mut self,
+        context: &PodContext,
+        hash: u64,
+        executor: ExecutorId,
+    ) -> Option<String> {
         self.manifest_with_extras(context, hash, executor, &Extras::default())
     }
 
     /// Like [`manifest`](Self::manifest), with `extras` applied.
     pub(crate) fn manifest_with_extras(
         &self,
-        context: &Place,
+        context: &PodContext,
         hash: u64,
         executor: ExecutorId,
         extras: &Extras,
@@ -253,7 +258,7 @@ mod tests {
     }
 
     fn pod(templates: &mut Templates, hash: u64, sequence: u32) -> Option<Pod> {
-        let context = Place {
+        let context = PodContext {
             fleet: "demo".into(),
             group: "small".into(),
             owner: None,
@@ -303,7 +308,7 @@ mod tests {
 
     /// Returns `true` if the manifest of the group's executor 1-1 has a security context.
     fn has_security_context(templates: &mut Templates, group: &str) -> bool {
-        let context = Place {
+        let context = PodContext {
             fleet: "demo".into(),
             group: group.into(),
             owner: None,

@@ -43,7 +43,7 @@ mod short;
 
 pub use check::{TemplateError, TemplateProblem};
 pub use claim::{CLAIM_PATH, ClaimMount, ClaimPathError};
-pub use manifest::Place;
+pub use manifest::PodContext;
 pub use many::{Template, Templates};
 pub use path::FieldPath;
 pub use short::{ShortResources, ShortTemplate};
@@ -98,7 +98,7 @@ impl PodTemplate {
     /// Returns this template with `mark` in an annotation. This changes the hash, and so triggers a
     /// rollout.
     #[must_use]
-    pub fn anew(&self, mark: &str) -> Self {
+    pub fn with_rollout_marker(&self, mark: &str) -> Self {
         self.annotated(labels::ROLLED, mark)
     }
 
@@ -234,6 +234,11 @@ fn fnv1a(bytes: &[u8]) -> u64 {
         (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3)
     })
 }
+
+// Old names.
+#[deprecated = "renamed to `PodContext`"]
+#[doc(hidden)]
+pub type Place = PodContext;
 
 #[cfg(test)]
 mod tests {

@@ -87,7 +87,7 @@ fn shorten_hostname(hostname: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::template::{Extras, Place};
+    use crate::template::{Extras, PodContext};
     use evenkeel_core::ExecutorId;
     use serde_json::json;
 
@@ -102,7 +102,7 @@ mod tests {
     }
 
     fn pod(template: &PodTemplate, number: u32) -> Value {
-        let context = Place {
+        let context = PodContext {
             fleet: "demo".into(),
             group: "NUM".into(),
             owner: None,

@@ -256,7 +256,7 @@ mod tests {
     /// would replace the executors of every fleet.
     const FIRST_RELEASE_HASH: u64 = 0x752e_6cdd_c7aa_b21b;
     const FIRST_RELEASE_HASH_AS_ROOT: u64 = 0xd4bd_0db0_0d56_88ce;
-    /// The hash of the non-root template after `anew("1")`.
+    /// The hash of the non-root template after `with_rollout_marker("1")`.
     const FIRST_RELEASE_HASH_ROLLED: u64 = 0x1040_5ec2_d1ae_2703;
 
     #[test]
@@ -286,13 +286,13 @@ mod tests {
             .expect("the container should exist");
         assert_eq!(named, ordinary);
         assert!(ordinary.with_main_container("other").is_err());
-        let rolled = ordinary.anew("1");
+        let rolled = ordinary.with_rollout_marker("1");
         assert_eq!(rolled.hash(), FIRST_RELEASE_HASH_ROLLED);
         let restricted = rolled
             .where_restricted()
             .expect("a restricted variant should exist");
         let first = PodTemplate::try_from(&busybox(false)).expect("good");
-        assert_eq!(restricted, first.anew("1"));
+        assert_eq!(restricted, first.with_rollout_marker("1"));
         assert_eq!(rolled.value()["spec"], ordinary.value()["spec"]);
     }
 

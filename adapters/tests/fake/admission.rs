@@ -6,13 +6,13 @@ use evenkeel::{
     core::Revision,
     core::input::{Failure, Outcome, Refusal, WatchEnd},
     fake::{Kind, Quota, Verb, World},
-    port::{LeaseError, LeaseRequest, ListWish},
+    port::{LeaseError, LeaseRequest, ListParams},
 };
 
 const GI: u64 = 1 << 30;
 
 fn refused(world: &mut World, manifest: &str) -> Refused {
-    let created = world.create_as_stranger(manifest);
+    let created = world.create_as_other_client(manifest);
     created.expect_err("refused")
 }
 
@@ -52,7 +52,7 @@ fn memory_quota_requires_memory_requests() {
     assert_eq!((unspecified.code, &*unspecified.message), (403, message));
     let two = r#"{"requests": {"memory": "2Gi"}}"#;
     world
-        .create_as_stranger(&with_resources("a", two))
+        .create_as_other_client(&with_resources("a", two))
         .expect("created");
     let message = r#"pods "b" is forbidden: exceeded quota: mem, requested: pods=1,requests.memory=2Gi, used: pods=1,requests.memory=2Gi, limited: pods=1,requests.memory=3Gi"#;
     assert_eq!(
@@ -73,7 +73,7 @@ fn limit_range_bounds_and_defaults_memory() {
         r#"pods "a" is forbidden: maximum memory usage per Container is 1Gi, but limit is 2Gi"#;
     assert_eq!((large.code, &*large.message), (403, message));
     let created = world
-        .create_as_stranger(&with_resources("a", "{}"))
+        .create_as_other_client(&with_resources("a", "{}"))
         .expect("created");
     let resources = &created.spec.containers[0].resources;
     assert_eq!(resources.limits["memory"], "1Gi");
@@ -97,7 +97,7 @@ fn permissions_are_denied_and_granted_per_verb() {
     let delete = world.execute(FLEET, &delete_request("a"));
     let message = r#"pods "a" is forbidden: User "demo" cannot delete resource "pods" in API group "" in the namespace "default""#;
     assert_eq!(delete, Outcome::Refused(Refusal::Forbidden(message.into())));
-    let listing = world.listing(FLEET, ListWish::default());
+    let listing = world.listing(FLEET, ListParams::default());
     assert_eq!(listing, Err(Failure::Forbidden));
     let from = Revision::new(1).expect("not 0");
     let refused = WatchEnd::Failed(Failure::Forbidden);
@@ -112,7 +112,7 @@ fn permissions_are_denied_and_granted_per_verb() {
         .collect();
     assert_eq!(codes, [403; 5]);
     // Other clients keep their permissions.
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     world.permit(Kind::Pods, Verb::Create);
     let created = world.execute(FLEET, &create_request("b"));
     assert!(matches!(created, Outcome::Done { .. }), "{created:?}");

@@ -5,11 +5,11 @@ use evenkeel::{
     api::claim::Claim,
     core::input::{Failure, Outcome, Refusal},
     fake::{Event, Kind, Quota, Verb, World},
-    port::{ListWish, Request},
+    port::{ListParams, Request},
 };
 use std::sync::Arc;
 
-const ALL: ListWish = ListWish {
+const ALL: ListParams = ListParams {
     all: false,
     claims: true,
 };
@@ -38,7 +38,7 @@ fn request(name: &str, fleet: &str) -> Request {
 fn pod_is_unschedulable_until_its_claim_exists() {
     let mut world = world();
     world
-        .create_as_stranger(&pod_with_claim("a", "c"))
+        .create_as_other_client(&pod_with_claim("a", "c"))
         .expect("created");
     // A pod without a claim is not blocked.
     create(&mut world, "b");
@@ -65,7 +65,7 @@ fn kubelet_waits_for_missing_claim() {
         ..Default::default()
     });
     world
-        .create_as_stranger(&pod_with_claim("a", "c"))
+        .create_as_other_client(&pod_with_claim("a", "c"))
         .expect("created");
     world.api("test").bind("a", "node-1").expect("bound");
     advance_ms(&mut world, 60_000);
@@ -80,13 +80,13 @@ fn claim_deletion_waits_for_last_pod_using_it() {
     let mut world = world();
     create_claim(&mut world, "c");
     world
-        .create_as_stranger(&pod_with_claim("a", "c"))
+        .create_as_other_client(&pod_with_claim("a", "c"))
         .expect("created");
     advance_ms(&mut world, 10_000);
     world.api("test").delete_claim("c").expect("deleted");
     // An unscheduled pod does not count as using the claim.
     world
-        .create_as_stranger(&pod_with_claim("b", "c"))
+        .create_as_other_client(&pod_with_claim("b", "c"))
         .expect("created");
     advance_ms(&mut world, 10_000);
     assert!(
@@ -102,7 +102,7 @@ fn claim_deletion_waits_for_last_pod_using_it() {
         world.claim("c").is_some(),
         "a finished pod still protects the claim"
     );
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     advance_ms(&mut world, 1000);
     assert!(world.claim("c").is_none());
 }
@@ -132,7 +132,7 @@ fn claim_permissions_can_be_denied() {
     world.deny(Kind::Claims, Verb::List);
     world.deny(Kind::Claims, Verb::Create);
     assert_eq!(world.listing(FLEET, ALL), Err(Failure::Forbidden));
-    assert!(world.listing(FLEET, ListWish::default()).is_ok());
+    assert!(world.listing(FLEET, ListParams::default()).is_ok());
     let message = r#"persistentvolumeclaims is forbidden: User "demo" cannot create resource "persistentvolumeclaims" in API group "" in the namespace "default""#;
     let refused = Outcome::Refused(Refusal::NotPermitted(message.into()));
     assert_eq!(world.execute(FLEET, &request("c", FLEET)), refused);

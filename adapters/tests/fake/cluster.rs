@@ -6,20 +6,20 @@ use evenkeel::{
         Revision, Span,
         input::{ContainerView, Failure, Outcome, Phase, PodView, WatchEnd, WatchEvent},
     },
-    fake::{FakeCluster, Fault, Kind, Rate, Verb, Weather},
-    port::{Cluster, LeaseError, LeaseRequest, ListWish, Request},
+    fake::{FakeCluster, Fault, FaultProfile, Kind, Rate, Verb},
+    port::{Cluster, LeaseError, LeaseRequest, ListParams, Request},
 };
 use futures::StreamExt as _;
 use std::{collections::BTreeMap, time::Duration};
 use tokio::time::{Instant, sleep, timeout};
 
-fn cluster(weather: Weather) -> FakeCluster {
-    FakeCluster::new(world_in(weather), FLEET)
+fn cluster(profile: FaultProfile) -> FakeCluster {
+    FakeCluster::new(world_in(profile), FLEET)
 }
 
 async fn latest_revision(cluster: &FakeCluster) -> Revision {
     cluster
-        .list(ListWish::default())
+        .list(ListParams::default())
         .await
         .expect("a list")
         .revision
@@ -41,7 +41,7 @@ async fn next_matching(
 
 #[tokio::test(start_paused = true)]
 async fn watch_shows_pod_creation_start_and_deletion() {
-    let cluster = cluster(Weather::default());
+    let cluster = cluster(FaultProfile::default());
     let from = latest_revision(&cluster).await;
     let mut watch = cluster.watch(from).await.expect("a watch");
     let begin = Instant::now();
@@ -88,11 +88,11 @@ async fn watch_shows_pod_creation_start_and_deletion() {
 #[tokio::test(start_paused = true)]
 async fn virtual_hours_pass_quickly_without_busy_looping() {
     let real = std::time::Instant::now();
-    let cluster = cluster(Weather {
+    let cluster = cluster(FaultProfile {
         crash_rate: Rate::per_minute(2),
         node_loss: Rate::per_hour(2),
         evictions: Rate::per_hour(6),
-        ..Weather::default()
+        ..FaultProfile::default()
     });
     for index in 0..100 {
         cluster.execute(create_request(&format!("a{index}"))).await;
@@ -121,10 +121,10 @@ async fn virtual_hours_pass_quickly_without_busy_looping() {
 
 #[tokio::test(start_paused = true)]
 async fn world_advances_without_watches() {
-    let cluster = cluster(Weather::default());
+    let cluster = cluster(FaultProfile::default());
     cluster.execute(create_request("a")).await;
     sleep(Duration::from_secs(3600)).await;
-    let listing = cluster.list(ListWish::default()).await.expect("a list");
+    let listing = cluster.list(ListParams::default()).await.expect("a list");
     assert_eq!(listing.pods[0].phase, Phase::Running);
     let age = listing.pods[0].age_ms;
     assert!((3_600_000..=3_601_000).contains(&age), "{age}");
@@ -132,7 +132,7 @@ async fn world_advances_without_watches() {
 
 #[tokio::test(start_paused = true)]
 async fn change_from_another_task_wakes_pending_watch() {
-    let cluster = cluster(Weather::default());
+    let cluster = cluster(FaultProfile::default());
     let from = latest_revision(&cluster).await;
     let mut watch = cluster.watch(from).await.expect("a watch");
     let other = cluster.clone();
@@ -159,7 +159,7 @@ async fn change_from_another_task_wakes_pending_watch() {
 
 #[tokio::test(start_paused = true)]
 async fn a_quiet_watch_waits_for_its_bookmark() {
-    let cluster = cluster(Weather::default());
+    let cluster = cluster(FaultProfile::default());
     let from = latest_revision(&cluster).await;
     let mut watch = cluster.watch(from).await.expect("a watch");
     let begin = Instant::now();
@@ -170,7 +170,7 @@ async fn a_quiet_watch_waits_for_its_bookmark() {
 
 #[tokio::test(start_paused = true)]
 async fn a_watch_that_is_dropped_is_closed() {
-    let cluster = cluster(Weather::default());
+    let cluster = cluster(FaultProfile::default());
     let from = latest_revision(&cluster).await;
     let watch = cluster.watch(from).await.expect("a watch");
     assert_eq!(cluster.world(|world| world.open_watches()), 1);
@@ -183,10 +183,10 @@ async fn a_watch_that_is_dropped_is_closed() {
 
 #[tokio::test(start_paused = true)]
 async fn fleets_share_a_cluster_and_see_their_own() {
-    let demo = cluster(Weather::default());
+    let demo = cluster(FaultProfile::default());
     let other = demo.for_fleet("other");
     let pods = async |seen: &FakeCluster| {
-        let listing = seen.list(ListWish::default()).await;
+        let listing = seen.list(ListParams::default()).await;
         listing.expect("a list").pods.len()
     };
     demo.execute(create_request("a")).await;
@@ -210,7 +210,7 @@ async fn fleets_share_a_cluster_and_see_their_own() {
 
 #[tokio::test(start_paused = true)]
 async fn requests_fail_as_scripted() {
-    let cluster = cluster(Weather::default());
+    let cluster = cluster(FaultProfile::default());
     cluster.world(|world| {
         world.fail_next(Kind::Pods, Verb::Watch, Fault::unavailable());
         world.fail_next(Kind::Pods, Verb::List, Fault::NotSent);
@@ -220,7 +220,7 @@ async fn requests_fail_as_scripted() {
     let refused = cluster.watch(from).await.err();
     assert_eq!(refused, Some(WatchEnd::Failed(Failure::Server(503))));
     assert_eq!(
-        cluster.list(ListWish::default()).await,
+        cluster.list(ListParams::default()).await,
         Err(Failure::Unreachable)
     );
     let lost = cluster.lease(LeaseRequest::Get).await;
@@ -229,9 +229,9 @@ async fn requests_fail_as_scripted() {
 
 #[tokio::test]
 async fn without_a_paused_clock_time_is_real() {
-    let cluster = cluster(Weather {
+    let cluster = cluster(FaultProfile {
         start: Span(40),
-        ..Weather::default()
+        ..FaultProfile::default()
     });
     let from = latest_revision(&cluster).await;
     let mut watch = cluster.watch(from).await.expect("a watch");

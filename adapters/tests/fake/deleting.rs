@@ -3,20 +3,20 @@
 use super::kit::*;
 use evenkeel::{
     core::Span,
-    fake::{Endings, Event, Patch, Weather, World, WorldConfig},
+    fake::{Endings, Event, FaultProfile, Patch, World, WorldConfig},
 };
 
 #[test]
 fn removing_last_finalizer_returns_revision_before_deletion() {
     let mut world = bare();
     let created = world
-        .create_as_stranger(&with_finalizer("a"))
+        .create_as_other_client(&with_finalizer("a"))
         .expect("created");
     let n = revision(&created);
     let id = watch(&mut world, "", n);
-    let held = world.delete_as_stranger("a").expect("deleted");
+    let held = world.delete_as_other_client("a").expect("deleted");
     assert_eq!((revision(&held), world.revision()), (n + 1, n + 1));
-    let again = world.delete_as_stranger("a").expect("200");
+    let again = world.delete_as_other_client("a").expect("200");
     assert_eq!((revision(&again), world.revision()), (n + 1, n + 1));
     let free = Patch {
         finalizers: Some(Vec::new()),
@@ -32,9 +32,9 @@ fn removing_last_finalizer_returns_revision_before_deletion() {
 fn finalizer_cannot_be_added_to_terminating_pod() {
     let mut world = bare();
     world
-        .create_as_stranger(&with_finalizer("a"))
+        .create_as_other_client(&with_finalizer("a"))
         .expect("created");
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     let more = Patch {
         finalizers: Some(vec!["test/hold".into(), "test/more".into()]),
         ..Patch::default()
@@ -47,10 +47,10 @@ fn finalizer_cannot_be_added_to_terminating_pod() {
 fn a_finalizer_holds_a_pod_that_its_kubelet_has_ended() {
     let mut world = world();
     world
-        .create_as_stranger(&with_finalizer("a"))
+        .create_as_other_client(&with_finalizer("a"))
         .expect("created");
     advance_ms(&mut world, 10_000);
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     advance_ms(&mut world, 60_000);
     assert_eq!(phase(&world, "a"), "Failed");
     let meta = &world.pod("a").expect("held").metadata;
@@ -68,7 +68,7 @@ fn deleted_pod_is_last_running_on_kwok_and_failed_on_kubelet() {
         advance_ms(&mut world, 10_000);
         let from = world.revision();
         let id = watch(&mut world, "", from);
-        world.delete_as_stranger("a").expect("deleted");
+        world.delete_as_other_client("a").expect("deleted");
         advance_ms(&mut world, 30_000);
         let events = drain(&mut world, id);
         let Some(Event::Deleted(pod)) = events.last() else {
@@ -83,9 +83,9 @@ fn deleted_pod_is_last_running_on_kwok_and_failed_on_kubelet() {
 
 /// Returns a world with a running pod that takes ten minutes to stop.
 fn slow_to_stop() -> World {
-    let mut world = world_in(Weather {
+    let mut world = world_in(FaultProfile {
         stop: Span::seconds(600),
-        ..Weather::default()
+        ..FaultProfile::default()
     });
     create(&mut world, "a");
     advance_ms(&mut world, 10_000);
@@ -97,7 +97,7 @@ fn slow_pod_is_killed_when_grace_period_expires() {
     let mut world = slow_to_stop();
     let from = world.revision();
     let id = watch(&mut world, "", from);
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     advance_ms(&mut world, 28_000);
     assert!(world.pod("a").is_some());
     advance_ms(&mut world, 2_000);
@@ -113,7 +113,7 @@ fn slow_pod_is_killed_when_grace_period_expires() {
 #[test]
 fn terminating_pod_is_removed_once_containers_exit() {
     let mut world = slow_to_stop();
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     advance_ms(&mut world, 5_000);
     world.kill_container("a", 0, None).expect("ended");
     assert_eq!(phase(&world, "a"), "Succeeded");
@@ -129,7 +129,7 @@ fn already_expired_grace_period_becomes_one_second() {
     });
     create(&mut world, "a");
     advance_ms(&mut world, 10_000);
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     advance_ms(&mut world, 20_000);
     let response = world.api("test").delete("a", &grace(5)).expect("200");
     assert_eq!(response.metadata.deletion_grace_period_seconds, Some(1));

@@ -4,7 +4,7 @@ use super::kit::*;
 use evenkeel::{
     core::input::{Failure, Outcome},
     fake::{Fault, Kind, Verb},
-    port::ListWish,
+    port::ListParams,
 };
 use std::collections::BTreeMap;
 
@@ -61,8 +61,8 @@ fn scripted_faults_map_to_unclear_outcomes() {
     assert_eq!(world.calls(FLEET)["create"], 3);
     world.fail_next(Kind::Pods, Verb::List, Fault::throttled());
     assert_eq!(
-        world.listing(FLEET, ListWish::default()),
+        world.listing(FLEET, ListParams::default()),
         Err(Failure::Throttled)
     );
-    assert!(world.listing(FLEET, ListWish::default()).is_ok());
+    assert!(world.listing(FLEET, ListParams::default()).is_ok());
 }

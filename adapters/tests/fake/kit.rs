@@ -3,7 +3,7 @@
 use evenkeel::{
     api::pod::Pod,
     core::Span,
-    fake::{DeleteOptions, Event, WatchId, Weather, World, WorldConfig},
+    fake::{DeleteOptions, Event, FaultProfile, WatchId, World, WorldConfig},
     port::{LeaseSpec, Request},
 };
 use serde_json::{Value, json};
@@ -64,11 +64,8 @@ pub fn world() -> World {
     World::new(WorldConfig::default())
 }
 
-pub fn world_in(weather: Weather) -> World {
-    World::new(WorldConfig {
-        weather,
-        ..WorldConfig::default()
-    })
+pub fn world_in(profile: FaultProfile) -> World {
+    World::new(WorldConfig::default().with_fault_profile(profile))
 }
 
 /// Returns a world without scheduler and kubelet, so that the test can act as both.
@@ -86,7 +83,7 @@ pub fn advance_ms(world: &mut World, ms: u64) {
 }
 
 pub fn create(world: &mut World, name: &str) -> Arc<Pod> {
-    let created = world.create_as_stranger(&manifest(name));
+    let created = world.create_as_other_client(&manifest(name));
     created.unwrap_or_else(|refused| panic!("{refused:?}"))
 }
 

@@ -4,7 +4,7 @@ use super::kit::*;
 use evenkeel::{
     api::pod::PodStatus,
     core::Span,
-    fake::{Event, Exit, Percent, Weather, World},
+    fake::{Event, Exit, FaultProfile, Percent, World},
 };
 use std::collections::BTreeMap;
 
@@ -28,16 +28,16 @@ fn the_scheduler_binds_60_pods_a_second() {
 
 /// Returns a world with a single node that has two CPUs.
 fn two_cpus() -> World {
-    world_in(Weather {
+    world_in(FaultProfile {
         nodes: 1,
         node_cpu: "2".parse().expect("a quantity"),
-        ..Weather::default()
+        ..FaultProfile::default()
     })
 }
 
 fn create_with(world: &mut World, name: &str, cpu: &str) {
     let text = with_resources(name, &format!(r#"{{"requests": {{"cpu": "{cpu}"}}}}"#));
-    world.create_as_stranger(&text).expect("created");
+    world.create_as_other_client(&text).expect("created");
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn freed_capacity_is_filled_by_all_pods_that_fit() {
         create_with(&mut world, name, cpu);
     }
     advance_ms(&mut world, 10_000);
-    world.delete_as_stranger("big").expect("deleted");
+    world.delete_as_other_client("big").expect("deleted");
     advance_ms(&mut world, 10_000);
     let bound = world.pods().filter(|pod| pod.spec.node_name.is_some());
     let bound: Vec<&str> = bound.map(|pod| &*pod.metadata.name).collect();
@@ -126,7 +126,7 @@ fn pod_finishes_when_its_last_container_exits() {
     let text = r#"{"metadata": {"name": "a", "annotations": {"kubectl.kubernetes.io/default-container": "main"}},
         "spec": {"containers": [{"name": "side", "image": "i"}, {"name": "main", "image": "i"}]}}"#;
     let mut world = world();
-    world.create_as_stranger(text).expect("created");
+    world.create_as_other_client(text).expect("created");
     world.plan_exit("a", Span::seconds(5), Exit::with_code(0));
     advance_ms(&mut world, 4_000);
     assert_eq!(phase(&world, "a"), "Running");
@@ -150,9 +150,9 @@ fn pod_finishes_when_its_last_container_exits() {
 
 #[test]
 fn images_that_cannot_be_pulled_are_waited_for() {
-    let mut world = world_in(Weather {
+    let mut world = world_in(FaultProfile {
         pull_errors: Percent::new(100),
-        ..Weather::default()
+        ..FaultProfile::default()
     });
     for index in 0..20 {
         create(&mut world, &format!("a{index}"));
@@ -209,7 +209,7 @@ fn test_can_act_as_scheduler_and_kubelet() {
 fn pods_are_collected_when_last_owner_is_deleted() {
     let create_owned = |world: &mut World, name: &str, owners: &[&str]| {
         let text = owned(&manifest(name), owners);
-        world.create_as_stranger(&text).expect("created");
+        world.create_as_other_client(&text).expect("created");
     };
     let mut world = world();
     let driver = create(&mut world, "driver").metadata.uid.clone();
@@ -234,7 +234,7 @@ fn pods_are_collected_when_last_owner_is_deleted() {
         4,
         "a finished driver is still an owner"
     );
-    world.delete_as_stranger("driver").expect("deleted");
+    world.delete_as_other_client("driver").expect("deleted");
     advance_ms(&mut world, 10_000);
     assert_eq!(names(&world), ["b", "c"]);
     world.delete_owner("app");
@@ -251,7 +251,7 @@ fn huge_values_do_not_overflow() {
                 {{"name": "m", "image": "i", "resources": {{"requests": {{"cpu": "9999999999E", "memory": "16Ei"}}}}}},
                 {{"name": "n", "image": "i", "resources": {{"requests": {{"cpu": "9999999999E", "memory": "16Ei"}}}}}}]}}}}"#
         );
-        world.create_as_stranger(&text).expect("created");
+        world.create_as_other_client(&text).expect("created");
     }
     advance_ms(&mut world, 10_000);
     for name in ["a", "b"] {
@@ -260,7 +260,7 @@ fn huge_values_do_not_overflow() {
             "Running",
             "a pod that is created with a node name skips the capacity check"
         );
-        world.delete_as_stranger(name).expect("deleted");
+        world.delete_as_other_client(name).expect("deleted");
         world
             .api("test")
             .delete(name, &grace(1))

@@ -4,8 +4,8 @@ use super::kit::*;
 use evenkeel::{
     api::pod::Pod,
     core::input::{MemoryView, Outcome, Refusal},
-    fake::{Kind, Quota, Resize, Verb, Weather, World, WorldConfig},
-    port::{ListWish, Request},
+    fake::{FaultProfile, Kind, Quota, Resize, Verb, World, WorldConfig},
+    port::{ListParams, Request},
 };
 
 const GI: u64 = 1 << 30;
@@ -18,17 +18,14 @@ fn world_of(pods: &[&str]) -> World {
 }
 
 fn world_with(config: WorldConfig, pods: &[&str]) -> World {
-    let mut world = World::new(WorldConfig {
-        weather: Weather {
-            nodes: 1,
-            node_memory: "8Gi".parse().expect("a quantity"),
-            ..Weather::default()
-        },
-        ..config
-    });
+    let mut world = World::new(config.with_fault_profile(FaultProfile {
+        nodes: 1,
+        node_memory: "8Gi".parse().expect("a quantity"),
+        ..FaultProfile::default()
+    }));
     for name in pods {
         world
-            .create_as_stranger(&with_resources(name, ONE_GI))
+            .create_as_other_client(&with_resources(name, ONE_GI))
             .expect("created");
     }
     advance_ms(&mut world, 10_000);
@@ -45,7 +42,7 @@ fn resize_to(bytes: u64) -> Resize {
 }
 
 fn memory(world: &mut World, name: &str) -> MemoryView {
-    let listing = world.listing(FLEET, ListWish::default());
+    let listing = world.listing(FLEET, ListParams::default());
     let pods = listing.expect("a list").pods;
     let pod = pods.iter().find(|pod| *pod.name == *name);
     pod.expect("listed")
@@ -97,7 +94,7 @@ fn resize_beyond_free_memory_is_deferred() {
         Some("Deferred")
     );
     assert!(!memory(&mut world, "a").infeasible);
-    world.delete_as_stranger("b").expect("deleted");
+    world.delete_as_other_client("b").expect("deleted");
     advance_ms(&mut world, 60_000);
     assert_eq!(pending(world.pod("a").expect("the object exists")), None);
     assert_eq!(memory(&mut world, "a").limit, 7 * GI);
@@ -162,7 +159,7 @@ fn unscheduled_pod_is_resized_immediately() {
     let mut world = world_of(&[]);
     world.set_scheduler(false);
     world
-        .create_as_stranger(&with_resources("a", ONE_GI))
+        .create_as_other_client(&with_resources("a", ONE_GI))
         .expect("created");
     world
         .api("test")

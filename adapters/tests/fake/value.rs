@@ -4,13 +4,13 @@ use super::kit::*;
 use evenkeel::{
     api::pod::Pod,
     core::{Time, input::WatchEvent},
-    fake::{Percent, Rate, Weather, World, WorldConfig},
-    port::ListWish,
+    fake::{FaultProfile, Percent, Rate, World, WorldConfig},
+    port::ListParams,
 };
 use std::sync::Arc;
 
 fn faulty_world(seed: u64) -> World {
-    world_in(Weather {
+    world_in(FaultProfile {
         seed,
         crash_rate: Rate::per_second(1),
         node_loss: Rate::per_minute(1),
@@ -20,7 +20,7 @@ fn faulty_world(seed: u64) -> World {
         api_errors: Percent::new(20),
         watch_drops: Rate::per_minute(2),
         expiries: Rate::per_minute(1),
-        ..Weather::default()
+        ..FaultProfile::default()
     })
 }
 
@@ -30,7 +30,7 @@ fn run_controller(mut world: World, until: Time) -> (World, Vec<String>) {
     let (mut made, mut seen, mut open) = (0, Vec::new(), None);
     while world.now() < until {
         advance_ms(&mut world, 700);
-        let Ok(listing) = world.listing(FLEET, ListWish::default()) else {
+        let Ok(listing) = world.listing(FLEET, ListParams::default()) else {
             continue;
         };
         if open.is_none() {
@@ -81,7 +81,7 @@ fn clones_are_independent() {
     assert_eq!(three.audit(), four.audit());
     assert!(three.revision() > revision);
     assert_eq!((two.revision(), two.pods().count()), (revision, pods));
-    one.set_weather(Weather::default());
+    one.set_fault_profile(FaultProfile::default());
     advance_ms(&mut one, 600_000);
     let still = one.pods().filter(|pod| pod.status.phase == "Running");
     let before = still.count();
@@ -97,10 +97,10 @@ fn clones_are_independent() {
 #[test]
 fn changing_weather_cancels_scheduled_faults() {
     let mut config = WorldConfig::default();
-    config.weather.crash_rate = Rate::per_minute(6);
+    config.fault_profile_mut().crash_rate = Rate::per_minute(6);
     let mut world = World::new(config);
     create(&mut world, "a");
-    world.set_weather(Weather::default());
+    world.set_fault_profile(FaultProfile::default());
     advance_ms(&mut world, 600_000);
     assert_eq!(phase(&world, "a"), "Running");
 }
@@ -112,7 +112,7 @@ fn memory_is_bounded() {
         audit: 50,
         ..WorldConfig::default()
     };
-    config.weather.pull_errors = Percent::new(0);
+    config.fault_profile_mut().pull_errors = Percent::new(0);
     let mut world = World::new(config);
     for index in 0..300 {
         create(&mut world, &format!("a{index}"));

@@ -4,7 +4,7 @@ use super::kit::*;
 use evenkeel::{
     core::{Span, input::Failure},
     fake::{Event, ListOptions, World, WorldConfig},
-    port::ListWish,
+    port::ListParams,
 };
 
 #[test]
@@ -164,7 +164,7 @@ fn all_pages_of_a_list_show_one_revision() {
         create(&mut world, &format!("a{index}"));
     }
     let first = page(&mut world, None).expect("a page");
-    world.delete_as_stranger("a2").expect("deleted");
+    world.delete_as_other_client("a2").expect("deleted");
     create(&mut world, "a22");
     world
         .set_labels("a3", &[("x", Some("y"))])
@@ -191,7 +191,7 @@ fn paged_list_expires_when_history_is_lost() {
     for index in 0..600 {
         create(&mut world, &format!("a{index}"));
     }
-    let mut pages = evenkeel::fake::Pages::new(FLEET, ListWish::default());
+    let mut pages = evenkeel::fake::Pages::new(FLEET, ListParams::default());
     assert_eq!(pages.next(&mut world), Ok(false));
     assert_eq!(pages.clone().listing(), Err(Failure::Undecodable));
     create(&mut world, "b");

@@ -28,7 +28,7 @@ fn invalid_pod_is_rejected() {
         let [text, code, words] = row.split(" | ").collect::<Vec<_>>()[..] else {
             panic!("{row}");
         };
-        let refused = world.create_as_stranger(text).expect_err(text);
+        let refused = world.create_as_other_client(text).expect_err(text);
         assert_eq!(
             refused.code.to_string(),
             code,
@@ -45,7 +45,7 @@ fn created_pod_gets_defaults_and_server_status() {
     let mut world = bare();
     let submitted = r#"{"metadata": {"name": "a", "uid": "mine"}, "status": {"phase": "Running"},
         "spec": {"containers": [{"name": "m", "image": "i", "resources": {"limits": {"cpu": "1"}}}]}}"#;
-    let pod = world.create_as_stranger(submitted).expect("created");
+    let pod = world.create_as_other_client(submitted).expect("created");
     assert_eq!(pod.status.phase, "Pending");
     assert!(matches!(Uid::from(&*pod.metadata.uid), Uid::Uuid(_)));
     assert_eq!(pod.metadata.namespace, "default");
@@ -138,7 +138,7 @@ fn a_node_that_is_back_in_time_keeps_its_pods() {
         .clone();
     let node = node.expect("bound");
     world.lose_node(&node);
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     advance_ms(&mut world, 40_000);
     assert!(world.pod("a").is_some(), "no kubelet can terminate the pod");
     create(&mut world, "b");

@@ -2,9 +2,9 @@
 
 use super::Controller;
 use crate::{
-    config::{Config, Living},
-    input::{LeaseNews, Memory},
-    output::{LeaseWish, Output},
+    config::{Config, LeaseConfig},
+    input::{Checkpoint, LeaseResult},
+    output::{LeaseOperation, Output},
     plan::WakeReason,
     snapshot::{CheckpointFingerprint, Snapshot, retry_delay},
     types::{Span, Time},
@@ -28,31 +28,31 @@ pub(super) struct LeaseScheduler {
     /// The checkpoint in the in-flight request, without ages.
     #[serde(default)]
     #[serde(rename = "memory")]
-    pending_checkpoint: Option<Arc<Memory>>,
+    pending_checkpoint: Option<Arc<Checkpoint>>,
     /// Whether the last response showed that another controller holds the lease.
     pub held_by_other: bool,
 }
 
 impl LeaseScheduler {
-    pub fn on_lease_event(&mut self, config: &Config, at: Time, event: &LeaseNews) {
+    pub fn on_lease_event(&mut self, config: &Config, at: Time, event: &LeaseResult) {
         self.in_flight = false;
         let third = Span(config.living.lease_duration.0 / 3);
         let writing = self.writing.take();
-        self.held_by_other = matches!(event, LeaseNews::HeldByOther | LeaseNews::Lost);
+        self.held_by_other = matches!(event, LeaseResult::HeldByOther | LeaseResult::Lost);
         let delay = match event {
-            LeaseNews::Held { .. } => {
+            LeaseResult::Held { .. } => {
                 self.tries = 0;
                 self.written = None;
                 third
             }
-            LeaseNews::Renewed { .. } => {
+            LeaseResult::Renewed { .. } => {
                 self.tries = 0;
                 self.written = writing.or(self.written.take());
                 third
             }
-            LeaseNews::HeldByOther => Span(config.living.lease_duration.0 / 5),
-            LeaseNews::Lost | LeaseNews::Gone => retry_delay(0),
-            LeaseNews::Failed(_) => {
+            LeaseResult::HeldByOther => Span(config.living.lease_duration.0 / 5),
+            LeaseResult::Lost | LeaseResult::Gone => retry_delay(0),
+            LeaseResult::Failed(_) => {
                 let delay = retry_delay(self.tries).min(third);
                 self.tries = self.tries.saturating_add(1);
                 delay
@@ -61,7 +61,7 @@ impl LeaseScheduler {
         self.after = at.after(delay);
         // Renew a third of the lease duration after the request was sent. Counting from a slow
         // response could let the lease expire first.
-        if let LeaseNews::Held { until, .. } | LeaseNews::Renewed { until } = event {
+        if let LeaseResult::Held { until, .. } | LeaseResult::Renewed { until } = event {
             let due = until.before(third).before(third);
             self.after = self.after.min(due).max(at);
         }
@@ -72,7 +72,7 @@ impl LeaseScheduler {
         // Wake up when the safety margin begins and when the lease expires, because both change
         // what is allowed.
         let expiry = until.filter(|until| *until < Time::NEVER).map(|until| {
-            let margin = until.before(Living::MARGIN).after(Span(1));
+            let margin = until.before(LeaseConfig::MARGIN).after(Span(1));
             match margin > snapshot.now() {
                 true => margin,
                 false => until,
@@ -89,10 +89,10 @@ impl LeaseScheduler {
 
 impl Controller {
     /// Handles the response to the in-flight lease request.
-    pub(super) fn handle_lease_event(&mut self, at: Time, event: &LeaseNews) {
+    pub(super) fn handle_lease_event(&mut self, at: Time, event: &LeaseResult) {
         self.lease.on_lease_event(&self.config, at, event);
         let checkpoint = self.lease.pending_checkpoint.take();
-        if let (Some(checkpoint), LeaseNews::Renewed { .. }) = (checkpoint, event) {
+        if let (Some(checkpoint), LeaseResult::Renewed { .. }) = (checkpoint, event) {
             self.snapshot.leadership.checkpoint = checkpoint;
         }
     }
@@ -103,7 +103,7 @@ impl Controller {
             return;
         }
         let request = match leadership.held_until {
-            None if self.lease.after <= at => LeaseWish::Take,
+            None if self.lease.after <= at => LeaseOperation::Take,
             None => return,
             Some(until) => {
                 // Write a raised incarnation back immediately, but back off after a failed attempt.
@@ -121,14 +121,14 @@ impl Controller {
 
     /// LIVE-2: builds a renewal request, which includes the checkpoint if it has changed since the
     /// last write.
-    fn build_renewal(&mut self) -> LeaseWish {
+    fn build_renewal(&mut self) -> LeaseOperation {
         let fingerprint = self.snapshot.checkpoint_fingerprint(&self.config);
         let changed = self.lease.written.as_ref() != Some(&fingerprint);
         let memory = changed.then(|| self.snapshot.checkpoint(&self.config));
         self.lease.writing = changed.then_some(fingerprint);
-        let checkpoint = memory.as_ref().map(Memory::without_ages);
+        let checkpoint = memory.as_ref().map(Checkpoint::without_ages);
         self.lease.pending_checkpoint = checkpoint.map(Arc::new);
-        LeaseWish::Renew {
+        LeaseOperation::Renew {
             incarnation: self.snapshot.leadership.incarnation,
             memory,
         }
@@ -136,7 +136,7 @@ impl Controller {
 
     /// Builds a final renewal that saves the checkpoint. Returns `None` if the checkpoint is
     /// unchanged or the lease never needs renewing.
-    pub(super) fn build_final_renewal(&mut self) -> Option<LeaseWish> {
+    pub(super) fn build_final_renewal(&mut self) -> Option<LeaseOperation> {
         let until = self.snapshot.leadership.held_until?;
         let request = (until < Time::NEVER).then(|| self.build_renewal())?;
         self.lease.writing.is_some().then_some(request)

@@ -18,7 +18,7 @@ mod shutdown;
 use crate::{
     config::Config,
     details::Details,
-    input::{Input, LeaseNews, Memory},
+    input::{Checkpoint, Input, LeaseResult},
     output::Output,
     plan::{Plan, Status, WakeReason},
     reconcile::{Desired, plan},
@@ -154,7 +154,7 @@ impl Controller {
     /// Returns the checkpoint for the next incarnation, as the next lease renewal would save it
     /// (LIVE-2).
     #[must_use]
-    pub fn memory(&self) -> Memory {
+    pub fn checkpoint(&self) -> Checkpoint {
         self.snapshot.checkpoint(&self.config)
     }
 
@@ -201,7 +201,7 @@ impl Controller {
                 self.handle_lease_event(at, event);
                 self.shutdown.on_lease_event(at, event);
                 // The server is reachable again, so cut the list and watch backoffs short.
-                if let LeaseNews::Held { .. } | LeaseNews::Renewed { .. } = event {
+                if let LeaseResult::Held { .. } | LeaseResult::Renewed { .. } = event {
                     self.list_watch.on_reachable(at);
                 }
             }

@@ -3,8 +3,8 @@
 
 use super::Controller;
 use crate::{
-    input::{LeaseNews, Shutdown},
-    output::{LeaseWish, Output},
+    input::{LeaseResult, Shutdown},
+    output::{LeaseOperation, Output},
     plan::WakeReason,
     snapshot::retry_delay,
     types::Time,
@@ -57,7 +57,7 @@ impl ShutdownState {
         }
     }
 
-    pub fn on_lease_event(&mut self, at: Time, event: &LeaseNews) {
+    pub fn on_lease_event(&mut self, at: Time, event: &LeaseResult) {
         if !matches!(
             self.stage,
             Stage::Lease {
@@ -68,7 +68,7 @@ impl ShutdownState {
             return;
         }
         self.stage = Stage::Finished;
-        if let LeaseNews::Failed(_) = event {
+        if let LeaseResult::Failed(_) = event {
             let after = at.after(retry_delay(self.tries));
             self.tries = self.tries.saturating_add(1);
             self.stage = Stage::Lease {
@@ -117,8 +117,8 @@ impl Controller {
                 };
                 self.lease.in_flight = true;
                 let request = match shutdown {
-                    Shutdown::Leave => LeaseWish::GiveUp,
-                    Shutdown::Drain | Shutdown::Delete => LeaseWish::Remove,
+                    Shutdown::Leave => LeaseOperation::GiveUp,
+                    Shutdown::Drain | Shutdown::Delete => LeaseOperation::Remove,
                 };
                 self.outputs.push_back(Output::Lease(request));
             } else if self.lease.held_by_other

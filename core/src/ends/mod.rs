@@ -27,15 +27,40 @@ pub struct End {
     /// The party that caused the termination.
     pub by: By,
     /// The cause that the termination is reported as.
-    pub told: Told,
+    #[deprecated = "use `reported_as()`"]
+    pub told: ReportedAs,
     /// A human-readable explanation, phrased to follow the cause.
+    #[deprecated = "use `explanation()`"]
     pub says: &'static str,
     /// The source files in Kubernetes or the container runtime that produce this status.
     pub source: &'static str,
     /// Recorded traces of real pods that terminated this way, as file names in `tests/lives`.
+    #[deprecated = "use `recorded_traces()`"]
     pub lives: &'static [&'static str],
     /// Verbatim example statuses, which tests and the simulator use to terminate pods.
     pub examples: &'static [Example],
+}
+
+#[allow(deprecated, reason = "the fields keep their old names")]
+impl End {
+    /// Returns the cause that the termination is reported as.
+    #[must_use]
+    pub const fn reported_as(&self) -> ReportedAs {
+        self.told
+    }
+
+    /// Returns a human-readable explanation, phrased to follow the cause.
+    #[must_use]
+    pub const fn explanation(&self) -> &'static str {
+        self.says
+    }
+
+    /// Returns the file names, in `tests/lives`, of the recorded traces of real pods that
+    /// terminated this way.
+    #[must_use]
+    pub const fn recorded_traces(&self) -> &'static [&'static str] {
+        self.lives
+    }
 }
 
 /// The state that a pod must be in for a row to apply.
@@ -117,7 +142,7 @@ pub enum By {
 
 /// The cause that a termination is reported as.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Told {
+pub enum ReportedAs {
     /// The cause of the decision that deleted the pod.
     Decision,
     /// The cause given in the earlier disruption report.
@@ -248,7 +273,7 @@ pub fn of(cause: &Cause, evidence: &Evidence) -> Option<&'static End> {
     };
     TABLE
         .iter()
-        .find(|end| end.told.can_produce(cause) && end.matches(&signals))
+        .find(|end| end.reported_as().can_produce(cause) && end.matches(&signals))
 }
 
 /// Returns `true` if `reason` is one that Kueue gives when it stops a pod. Kueue uses the
@@ -324,14 +349,16 @@ impl End {
     /// the decision to delete the pod or on whether the executor had started successfully.
     #[must_use]
     pub const fn is_failure(&self) -> Option<bool> {
-        match self.told {
-            Told::Decision | Told::Completed(_) => None,
-            Told::AppFailed | Told::OomKilled | Told::StartFailed(_) => Some(true),
-            Told::Report
-            | Told::Evicted
-            | Told::Preempted
-            | Told::NodeLost
-            | Told::DeletedByOther => Some(false),
+        match self.reported_as() {
+            ReportedAs::Decision | ReportedAs::Completed(_) => None,
+            ReportedAs::AppFailed | ReportedAs::OomKilled | ReportedAs::StartFailed(_) => {
+                Some(true)
+            }
+            ReportedAs::Report
+            | ReportedAs::Evicted
+            | ReportedAs::Preempted
+            | ReportedAs::NodeLost
+            | ReportedAs::DeletedByOther => Some(false),
         }
     }
 }
@@ -398,7 +425,7 @@ impl Exit {
     }
 }
 
-impl Told {
+impl ReportedAs {
     /// Returns `true` if a row with this mapping can have produced `cause`.
     fn can_produce(self, cause: &Cause) -> bool {
         match self {
@@ -421,7 +448,7 @@ impl Told {
 impl By {
     /// Returns a human-readable name for the party.
     #[must_use]
-    pub const fn says(self) -> &'static str {
+    pub const fn description(self) -> &'static str {
         match self {
             Self::Node => "its node",
             Self::Cluster => "the cluster",
@@ -432,3 +459,8 @@ impl By {
         }
     }
 }
+
+// Old names. Enums are re-exported, because variants cannot be imported through a type alias.
+#[deprecated = "renamed to `ReportedAs`"]
+#[doc(hidden)]
+pub use self::ReportedAs as Told;

@@ -4,7 +4,7 @@
 //! Source paths refer to Kubernetes 1.36.3, or with the prefix `containerd` to containerd 2.2.0, or
 //! with `kueue` to Kueue 0.17.0.
 
-use super::{By, End, Example, Exit, Shows, Told, When};
+use super::{By, End, Example, Exit, ReportedAs, Shows, When};
 
 const ANYTHING: Shows = Shows::ANYTHING;
 const EMPTY: Example = Example {
@@ -104,7 +104,8 @@ impl Example {
 
 /// Starts a row that matches any pod status, given its name, pod state, responsible party and
 /// reported cause.
-const fn end(name: &'static str, when: When, by: By, reported_as: Told) -> End {
+#[allow(deprecated, reason = "the fields keep their old names")]
+const fn end(name: &'static str, when: When, by: By, reported_as: ReportedAs) -> End {
     End {
         name,
         when,
@@ -118,6 +119,7 @@ const fn end(name: &'static str, when: When, by: By, reported_as: Told) -> End {
     }
 }
 
+#[allow(deprecated, reason = "the fields keep their old names")]
 impl End {
     const fn patterns(self, patterns: &'static [Shows]) -> Self {
         Self {
@@ -151,13 +153,13 @@ impl End {
 
 /// The termination table. The first matching row wins, and the last row is the catch-all.
 pub const TABLE: &[End] = &[
-    end("decided", When::Decided, By::Controller, Told::Decision)
+    end("decided", When::Decided, By::Controller, ReportedAs::Decision)
         .description("Evenkeel had already decided to delete it"),
     end(
         "own_disk_limit",
         When::Finished,
         By::Template,
-        Told::AppFailed,
+        ReportedAs::AppFailed,
     )
     .patterns(&[Shows {
         message: &[
@@ -184,7 +186,7 @@ pub const TABLE: &[End] = &[
             "Usage of EmptyDir volume \"scratch\" exceeds the limit \"1Gi\". ",
         ),
     ]),
-    end("preempted", When::Either, By::Cluster, Told::Preempted)
+    end("preempted", When::Either, By::Cluster, ReportedAs::Preempted)
         .patterns(&[disruption(&["PreemptionByScheduler"])])
         .description("the scheduler preempted it for a pod of higher priority")
         .source("pkg/scheduler/framework/preemption/executor.go")
@@ -197,7 +199,7 @@ pub const TABLE: &[End] = &[
         "preempted_by_queue",
         When::Either,
         By::Cluster,
-        Told::Preempted,
+        ReportedAs::Preempted,
     )
     .patterns(&[disruption(&["WorkloadEvictedDueToPreempted"])])
     .description("its queue preempted it to give the quota to other workloads")
@@ -210,7 +212,7 @@ pub const TABLE: &[End] = &[
         "not_ready",
         When::Either,
         By::Template,
-        Told::StartFailed("PodsReadyTimeout"),
+        ReportedAs::StartFailed("PodsReadyTimeout"),
     )
     .patterns(&[Shows {
         starting: true,
@@ -223,13 +225,13 @@ pub const TABLE: &[End] = &[
         "Exceeded the PodsReady timeout default/pod-demo-exec-1-1-6a1f0",
     )
     .ran(false)]),
-    end("node_removed", When::Either, By::Node, Told::NodeLost)
+    end("node_removed", When::Either, By::Node, ReportedAs::NodeLost)
         .patterns(&[disruption(&["DeletionByPodGC"])])
         .description("its node was removed from the cluster")
         .source("pkg/controller/podgc/gc_controller.go")
         .traces(&["node-deleted"])
         .examples(&[disrupted("DeletionByPodGC", "PodGC: node no longer exists")]),
-    end("node_silent", When::Either, By::Node, Told::NodeLost)
+    end("node_silent", When::Either, By::Node, ReportedAs::NodeLost)
         .patterns(&[
             Shows {
                 ready: Some(false),
@@ -254,7 +256,7 @@ pub const TABLE: &[End] = &[
                 "Workload eviction triggered due to multiple TAS assigned node failures, including: node-1, node-2",
             ),
         ]),
-    end("evicted_by_queue", When::Either, By::Cluster, Told::Evicted)
+    end("evicted_by_queue", When::Either, By::Cluster, ReportedAs::Evicted)
         .patterns(&[disruption(QUEUE_REASONS)])
         .description("its queue reclaimed its quota or was stopped")
         .source("kueue pkg/controller/jobs/pod/pod_controller.go")
@@ -262,7 +264,7 @@ pub const TABLE: &[End] = &[
             "WorkloadEvictedDueToClusterQueueStopped",
             "The ClusterQueue is stopped",
         )]),
-    end("tainted", When::Either, By::Cluster, Told::Evicted)
+    end("tainted", When::Either, By::Cluster, ReportedAs::Evicted)
         .patterns(&[disruption(&[
             "DeletionByTaintManager",
             "DeletionByDeviceTaintManager",
@@ -280,7 +282,7 @@ pub const TABLE: &[End] = &[
                 "Device Taint manager: deleting due to NoExecute taint",
             ),
         ]),
-    end("evicted_by_api", When::Either, By::Cluster, Told::Evicted)
+    end("evicted_by_api", When::Either, By::Cluster, ReportedAs::Evicted)
         .patterns(&[disruption(&["EvictionByEvictionAPI"])])
         .description("it was evicted through the eviction API, for example by a node drain")
         .source("pkg/registry/core/pod/storage/eviction.go")
@@ -288,7 +290,7 @@ pub const TABLE: &[End] = &[
         .examples(&[disrupted("EvictionByEvictionAPI", "Eviction API: evicting")]),
     // If all containers exit with 0, the kubelet drops the pod's reason and message, but the
     // condition keeps its own.
-    end("node_shut_down", When::Either, By::Node, Told::NodeLost)
+    end("node_shut_down", When::Either, By::Node, ReportedAs::NodeLost)
         .patterns(&[
             Shows {
                 message: &["node shutdown"],
@@ -319,7 +321,7 @@ pub const TABLE: &[End] = &[
                 "Pod was rejected: Pod was rejected as the node is shutting down.",
             ),
         ]),
-    end("preempted_by_node", When::Either, By::Node, Told::Preempted)
+    end("preempted_by_node", When::Either, By::Node, ReportedAs::Preempted)
         .patterns(&[
             Shows {
                 message: &["preempted by Kubelet"],
@@ -347,7 +349,7 @@ pub const TABLE: &[End] = &[
         "node_refuses_for_good",
         When::Either,
         By::Template,
-        Told::StartFailed(""),
+        ReportedAs::StartFailed(""),
     )
     .patterns(&[reason(&[
         "AppArmor",
@@ -366,7 +368,7 @@ pub const TABLE: &[End] = &[
         "SysctlForbidden",
         "Pod was rejected: forbidden sysctl: \"net.core.somaxconn\" not allowlisted",
     )]),
-    end("node_refuses", When::Either, By::Node, Told::Evicted)
+    end("node_refuses", When::Either, By::Node, ReportedAs::Evicted)
         .patterns(&[
             reason(&[
                 "OutOf*",
@@ -410,7 +412,7 @@ pub const TABLE: &[End] = &[
             ),
         ]),
     // Before Kubernetes 1.26, this eviction set no disruption condition.
-    end("node_pressure", When::Either, By::Node, Told::Evicted)
+    end("node_pressure", When::Either, By::Node, ReportedAs::Evicted)
         .patterns(&[disruption(&["TerminationByKubelet"]), reason(&["Evicted"])])
         .description("its node ran low on memory, disk or process ids")
         .source("pkg/kubelet/eviction/eviction_manager.go, pkg/kubelet/eviction/helpers.go")
@@ -427,14 +429,14 @@ pub const TABLE: &[End] = &[
             .main(137, "Error"),
             killed("Evicted", "The node was low on resource: memory. "),
         ]),
-    end("disrupted", When::Either, By::Cluster, Told::Evicted)
+    end("disrupted", When::Either, By::Cluster, ReportedAs::Evicted)
         .patterns(&[disruption(&["*"])])
         .description("it was disrupted; its DisruptionTarget condition has the reason")
         .source("staging/src/k8s.io/api/core/v1/types.go")
         .examples(&[disrupted("TakenBack", "the instance is taken back")]),
-    end("reported", When::Reported, By::Cluster, Told::Report)
+    end("reported", When::Reported, By::Cluster, ReportedAs::Report)
         .description("its disruption was reported in advance"),
-    end("deleted", When::Going, By::Other, Told::DeletedByOther)
+    end("deleted", When::Going, By::Other, ReportedAs::DeletedByOther)
         .description("another client deleted its pod")
         .source("staging/src/k8s.io/apiserver/pkg/registry/rest/delete.go")
         .traces(&[
@@ -456,7 +458,7 @@ pub const TABLE: &[End] = &[
         "deadline",
         When::Finished,
         By::Template,
-        Told::Completed("DeadlineExceeded"),
+        ReportedAs::Completed("DeadlineExceeded"),
     )
     .patterns(&[reason(&["DeadlineExceeded"])])
     .description("it reached the activeDeadlineSeconds of its template")
@@ -468,7 +470,7 @@ pub const TABLE: &[End] = &[
     )]),
     // This status appears first when a running pod is rejected; the kubelet reports the reason
     // later.
-    end("taken_back", When::Finished, By::Node, Told::Evicted)
+    end("taken_back", When::Finished, By::Node, ReportedAs::Evicted)
         .patterns(&[Shows {
             taken_back: true,
             ..exit(Exit::Killed)
@@ -483,7 +485,7 @@ pub const TABLE: &[End] = &[
                 "Pod was rejected: Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector",
             )
         }]),
-    end("node_restarted", When::Finished, By::Node, Told::NodeLost)
+    end("node_restarted", When::Finished, By::Node, ReportedAs::NodeLost)
         .patterns(&[Shows {
             exit: Exit::Other,
             ..container(&["Unknown"])
@@ -492,7 +494,7 @@ pub const TABLE: &[End] = &[
         .source("containerd internal/cri/server/helpers.go")
         .traces(&["node-rebooted"])
         .examples(&[exited(255, "Unknown")]),
-    end("container_lost", When::Finished, By::Node, Told::NodeLost)
+    end("container_lost", When::Finished, By::Node, ReportedAs::NodeLost)
         .patterns(&[Shows {
             exit: Exit::Other,
             ..container(&["ContainerStatusUnknown"])
@@ -505,7 +507,7 @@ pub const TABLE: &[End] = &[
         "command_not_started",
         When::Finished,
         By::Template,
-        Told::StartFailed(""),
+        ReportedAs::StartFailed(""),
     )
     .patterns(&[container(&["StartError", "ContainerCannotRun"])])
     .description("its command could not be started: it is missing from the image or not executable")
@@ -518,7 +520,7 @@ pub const TABLE: &[End] = &[
         "init_container_failed",
         When::Finished,
         By::Template,
-        Told::StartFailed(""),
+        ReportedAs::StartFailed(""),
     )
     .patterns(&[container(&["Init:*"])])
     .description("an init container failed, so the main one was never started; the exit code is the init container's")
@@ -531,7 +533,7 @@ pub const TABLE: &[End] = &[
         "sidecar_failed",
         When::Finished,
         By::Program,
-        Told::AppFailed,
+        ReportedAs::AppFailed,
     )
     .patterns(&[
         Shows {
@@ -560,7 +562,7 @@ pub const TABLE: &[End] = &[
         "ended_well",
         When::Finished,
         By::Program,
-        Told::Completed("exited"),
+        ReportedAs::Completed("exited"),
     )
     .patterns(&[exit(Exit::Zero)])
     .description("its main container exited with code 0")
@@ -582,7 +584,7 @@ pub const TABLE: &[End] = &[
         "out_of_memory",
         When::Finished,
         By::Program,
-        Told::OomKilled,
+        ReportedAs::OomKilled,
     )
     .patterns(&[container(&["OOMKilled"])])
     .description("it exceeded its memory limit, or failed because a child process did")
@@ -593,7 +595,7 @@ pub const TABLE: &[End] = &[
         "killed_at_start",
         When::Finished,
         By::Template,
-        Told::StartFailed("killed"),
+        ReportedAs::StartFailed("killed"),
     )
     .patterns(&[Shows {
         ran: Some(false),
@@ -603,14 +605,14 @@ pub const TABLE: &[End] = &[
     .source("pkg/kubelet/kuberuntime/kuberuntime_container.go")
     .traces(&["post-start-fails"])
     .examples(&[EMPTY.main(137, "Error").ran(false)]),
-    end("signal", When::Finished, By::Program, Told::AppFailed)
+    end("signal", When::Finished, By::Program, ReportedAs::AppFailed)
         .patterns(&[exit(Exit::Signal)])
         .description("a signal terminated it (exit code minus 128); with 137, a failed probe or a process \
              on its node may have killed it")
         .source("pkg/kubelet/kuberuntime/kuberuntime_manager.go")
         .traces(&["killed", "liveness", "signal", "startup-probe"])
         .examples(&[exited(139, "Error")]),
-    end("failed", When::Finished, By::Program, Told::AppFailed)
+    end("failed", When::Finished, By::Program, ReportedAs::AppFailed)
         .patterns(&[exit(Exit::Other)])
         .description("its main container exited with a non-zero code")
         .source("pkg/kubelet/kubelet_pods.go")
@@ -623,7 +625,7 @@ pub const TABLE: &[End] = &[
             "read-only-root",
         ])
         .examples(&[exited(1, "Error").termination_message("no such table")]),
-    end("ended_unseen", When::Finished, By::Program, Told::AppFailed)
+    end("ended_unseen", When::Finished, By::Program, ReportedAs::AppFailed)
         .patterns(&[Shows {
             ran: Some(true),
             ..ANYTHING
@@ -639,7 +641,7 @@ pub const TABLE: &[End] = &[
         "never_started",
         When::Either,
         By::Template,
-        Told::StartFailed(""),
+        ReportedAs::StartFailed(""),
     )
     .description("none of its containers ever started")
     .source("pkg/kubelet/kubelet_pods.go")

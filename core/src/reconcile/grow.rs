@@ -3,7 +3,7 @@
 
 use super::{GroupSummary, Planner, claim::ClaimSupply};
 use crate::{
-    config::{Failing, Ramp},
+    config::{FailureConfig, Ramp},
     details::Reason,
     output::{Action, Why},
     plan::{Decision, WakeReason},
@@ -58,7 +58,7 @@ struct Probing {
 }
 
 impl Probing {
-    fn new(backoff: &Backoff, failing: &Failing, now: Time) -> Self {
+    fn new(backoff: &Backoff, failing: &FailureConfig, now: Time) -> Self {
         let due = backoff.due(failing);
         Self {
             probe: backoff.probe,

@@ -19,7 +19,7 @@ mod zones;
 use crate::{
     config::Config,
     details::{Details, Reason},
-    input::{DesiredChange, GroupWish, Shutdown},
+    input::{DesiredChange, DesiredGroup, Shutdown},
     output::{Action, Why},
     plan::{Decision, Plan, WakeReason},
     snapshot::{
@@ -39,7 +39,7 @@ use std::sync::LazyLock;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Desired {
     /// The spec of each group. A group that is absent has a target of 0.
-    pub groups: OrdMap<Group, GroupWish>,
+    pub groups: OrdMap<Group, DesiredGroup>,
     /// Whether the fleet is suspended, which sets all targets to 0 temporarily (SHRINK-4).
     pub suspended: bool,
     /// The shutdown mode, if a shutdown was requested (LIVE-4).
@@ -261,7 +261,7 @@ impl<'a> GroupSummary<'a> {
         desired: &Desired,
         group: &'a Group,
         state: &'a GroupState,
-        spec: Option<&GroupWish>,
+        spec: Option<&DesiredGroup>,
     ) -> Self {
         let shutting_down = matches!(desired.shutdown, Some(Shutdown::Drain | Shutdown::Delete));
         let requested = spec

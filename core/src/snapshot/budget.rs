@@ -1,8 +1,8 @@
 //! FAIL-1: the fleet's failure budget, and the halt that follows when it is exceeded.
 
 use crate::{
-    config::{Config, TooMany},
-    input::Memory,
+    config::{Config, FailurePolicy},
+    input::Checkpoint,
     types::{Group, Moment, Span, Time},
 };
 use im::Vector;
@@ -50,12 +50,12 @@ impl FailureBudget {
         oldest.filter_map(|(at, _)| Some(at.after(window?))).min()
     }
 
-    pub fn restore(&mut self, config: &Config, now: Time, memory: &Memory) {
+    pub fn restore(&mut self, config: &Config, now: Time, memory: &Checkpoint) {
         let at = |age: u64| Moment::from(now).before(Span(age));
         let failures = memory.failures.iter();
         let failures = failures.map(|(group, age)| (at(*age), group.clone()));
         // Restore the halt only if the current config still halts on too many failures.
-        let halted = memory.halted && config.failing.on_max_failures == TooMany::Halt;
+        let halted = memory.halted && config.failing.on_max_failures == FailurePolicy::Halt;
         *self = Self {
             failures: failures.collect(),
             halted,
@@ -64,15 +64,15 @@ impl FailureBudget {
         };
     }
 
-    pub fn checkpoint(&self, now: Time) -> Memory {
+    pub fn checkpoint(&self, now: Time) -> Checkpoint {
         let skipped = self.failures.len().saturating_sub(RETAINED_FAILURES);
         let newest = self.failures.iter().skip(skipped);
-        Memory {
+        Checkpoint {
             failures: newest
                 .map(|(at, group)| (group.clone(), at.age(now).0))
                 .collect(),
             halted: self.halted,
-            ..Memory::default()
+            ..Checkpoint::default()
         }
     }
 

@@ -6,7 +6,7 @@ use super::record::{
 };
 use crate::{
     config::Config,
-    ends::{self, End, Signals, Told},
+    ends::{self, End, ReportedAs, Signals},
     input::{ContainerView, Phase, PodView},
     output::{Cause, Evidence},
     types::Name,
@@ -74,21 +74,22 @@ fn own_delete_cause(executor: &Executor) -> Option<&Cause> {
 fn cause(executor: &Executor, signs: &Signals<'_>, evidence: &Evidence) -> Cause {
     let end = ends::find(signs);
     let exit_code = evidence.exit_code;
-    let by_decision = own_delete_cause(executor).filter(|_| end.told == Told::Decision);
-    match end.told {
-        Told::Decision => by_decision.cloned().unwrap_or(Cause::DeletedByOther),
-        Told::Completed(early_exit_reason) => completion_cause(executor, early_exit_reason),
-        Told::AppFailed => Cause::AppFailed { exit_code },
-        Told::OomKilled => Cause::OomKilled,
-        Told::StartFailed(reason) => Cause::StartFailed {
+    let by_decision =
+        own_delete_cause(executor).filter(|_| end.reported_as() == ReportedAs::Decision);
+    match end.reported_as() {
+        ReportedAs::Decision => by_decision.cloned().unwrap_or(Cause::DeletedByOther),
+        ReportedAs::Completed(early_exit_reason) => completion_cause(executor, early_exit_reason),
+        ReportedAs::AppFailed => Cause::AppFailed { exit_code },
+        ReportedAs::OomKilled => Cause::OomKilled,
+        ReportedAs::StartFailed(reason) => Cause::StartFailed {
             reason: match (reason, &evidence.reason) {
                 ("", Some(observed)) => observed.clone(),
                 ("", None) => "Unknown".into(),
                 (reason, _) => reason.into(),
             },
         },
-        Told::DeletedByOther => Cause::DeletedByOther,
-        Told::Report | Told::Evicted | Told::Preempted | Told::NodeLost => {
+        ReportedAs::DeletedByOther => Cause::DeletedByOther,
+        ReportedAs::Report | ReportedAs::Evicted | ReportedAs::Preempted | ReportedAs::NodeLost => {
             let kind = disruption(end).or(executor.disruption);
             kind.map_or(Cause::DeletedByOther, Disruption::cause)
         }
@@ -126,8 +127,8 @@ pub(super) fn classify_disruption(
         ..Signals::from_view(view)
     };
     let end = ends::find(&signs);
-    match end.told {
-        Told::StartFailed(reason) if !reason.is_empty() => Err(Cause::StartFailed {
+    match end.reported_as() {
+        ReportedAs::StartFailed(reason) if !reason.is_empty() => Err(Cause::StartFailed {
             reason: reason.into(),
         }),
         _ => Ok(disruption(end).unwrap_or(Disruption::Evicted)),
@@ -140,10 +141,10 @@ fn is_starting(executor: &Executor, view: &PodView) -> bool {
 }
 
 fn disruption(end: &End) -> Option<Disruption> {
-    match end.told {
-        Told::Evicted => Some(Disruption::Evicted),
-        Told::Preempted => Some(Disruption::Preempted),
-        Told::NodeLost => Some(Disruption::NodeLost),
+    match end.reported_as() {
+        ReportedAs::Evicted => Some(Disruption::Evicted),
+        ReportedAs::Preempted => Some(Disruption::Preempted),
+        ReportedAs::NodeLost => Some(Disruption::NodeLost),
         _ => None,
     }
 }

@@ -3,7 +3,7 @@
 
 use super::{Snapshot, restart_backoff::RestartBackoff};
 use crate::{
-    config::{Config, TooMany},
+    config::{Config, FailurePolicy},
     types::{ExecutorId, Group, Name},
 };
 use std::collections::BTreeSet;
@@ -59,7 +59,7 @@ impl Snapshot {
             self.change_groups(|_, state| state.restart_backoff = RestartBackoff::default());
         }
         // FAIL-1: lift the halt if the new config backs off instead of halting.
-        if self.budget.halted && now.failing.on_max_failures == TooMany::BackOff {
+        if self.budget.halted && now.failing.on_max_failures == FailurePolicy::BackOff {
             self.reducer(now).resume();
         }
     }

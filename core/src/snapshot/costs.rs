@@ -6,9 +6,9 @@ use super::{
     record::{EngineState, Executor, Lifecycle},
 };
 use crate::{
-    config::{AtRest, Config, EngineMode},
+    config::{Config, EngineMode, IdlePolicy},
     details::Reason,
-    input::{DesiredChange, Memory, Usage},
+    input::{Checkpoint, DesiredChange, Usage},
     types::{ExecutorId, Group, Moment, Span, Time},
 };
 use serde::{Deserialize, Serialize};
@@ -216,7 +216,7 @@ impl Snapshot {
         let costs = &config.costs;
         let (since, span) = self.idle_state.since.zip(costs.max_idle)?;
         // Suspending a fleet without idle executors would release nothing.
-        let ends = matches!(costs.on_max_idle, AtRest::End(_));
+        let ends = matches!(costs.on_max_idle, IdlePolicy::End(_));
         let has_effect = ends || self.sum(|tally| tally.idle) > 0;
         (has_effect && self.is_acting()).then(|| since.after(span))
     }
@@ -237,14 +237,14 @@ impl Snapshot {
         let fleet_active = !self.suspended && self.shutdown.is_none();
         if targets_unchanged == Some(true)
             && fleet_active
-            && config.costs.on_max_idle == AtRest::Suspend
+            && config.costs.on_max_idle == IdlePolicy::Suspend
         {
             return Some(suspend(true));
         }
         self.idle_deadline(config).filter(|at| *at <= self.now)?;
         Some(match config.costs.on_max_idle {
-            AtRest::Suspend => suspend(true),
-            AtRest::End(mode) => DesiredChange {
+            IdlePolicy::Suspend => suspend(true),
+            IdlePolicy::End(mode) => DesiredChange {
                 shutdown: Some(mode),
                 ..DesiredChange::default()
             },
@@ -279,7 +279,7 @@ impl Snapshot {
 
     /// LIVE-2: completes the usage in the checkpoint, which must already contain the groups.
     /// Removed groups are merged into one total, because a fleet may have had many.
-    pub(super) fn save_usage(&self, memory: &mut Memory) {
+    pub(super) fn save_usage(&self, memory: &mut Checkpoint) {
         memory.past = self.past_usage.usage;
         for (group, saved) in &mut memory.groups {
             let gone = |state: &GroupState| state.spec.is_none() && state.tally.is_empty();
@@ -293,7 +293,7 @@ impl Snapshot {
     }
 
     /// LIVE-2: restores the usage from an earlier incarnation's checkpoint.
-    pub(super) fn restore_usage(&mut self, memory: &Memory) {
+    pub(super) fn restore_usage(&mut self, memory: &Checkpoint) {
         let Some(counted) = memory.counted else {
             return;
         };

@@ -12,7 +12,7 @@ use super::{
 use crate::{
     config::{EngineMode, RollPolicy},
     encoded::ClusterMetric,
-    input::{DesiredChange, EngineReport, GroupWish, KillReason, Shutdown},
+    input::{DesiredChange, DesiredGroup, EngineReport, KillReason, Shutdown},
     output::{Cause, Why},
     plan::{Class, Finding},
     types::{ExecutorId, Group, ID_PART_MAX, Name},
@@ -81,7 +81,7 @@ impl Reducer<'_> {
 
     /// Sets or removes a group's spec. Returns whether the group was added to or removed from the
     /// desired state.
-    fn set_spec(&mut self, group: &Group, spec: Option<&GroupWish>) -> bool {
+    fn set_spec(&mut self, group: &Group, spec: Option<&DesiredGroup>) -> bool {
         let snapshot = &mut self.snapshot.state;
         let state = snapshot.groups.get_or_new(group);
         let before = std::mem::replace(&mut state.spec, spec.cloned());
@@ -94,7 +94,7 @@ impl Reducer<'_> {
             state.largest_target = state.largest_target.max(maximum);
         }
         // COST: a raised target means that work is coming, so reset the idle timer.
-        let target = |spec: Option<&GroupWish>| spec.map_or(0, |spec| spec.target);
+        let target = |spec: Option<&DesiredGroup>| spec.map_or(0, |spec| spec.target);
         if target(spec) > target(before.as_ref()) {
             snapshot.idle_state.since = None;
         }

@@ -2,10 +2,10 @@
 
 use super::{Reducer, Scope, Snapshot, gang::Gang, groups::GroupState, record::Executor};
 use crate::{
-    config::{Config, GroupConfig, More},
+    config::{Config, GroupConfig, ResourceIncrease},
     encoded::ClusterMetric,
     ends,
-    input::{Grant, GroupMemory, GroupWish, Memory},
+    input::{Checkpoint, DesiredGroup, Grant, GroupCheckpoint},
     output::Cause,
     types::Time,
 };
@@ -25,7 +25,7 @@ const BASE_PERCENT: u32 = 100;
 /// The name in [`ends`] for an executor that exceeded its template's disk limit.
 const OWN_DISK_LIMIT: &str = "own_disk_limit";
 
-impl More {
+impl ResourceIncrease {
     /// Returns the next size after `previous` proved too small, or `None` if it is already the
     /// maximum. With in-place resizing (`resizes`), the maximum is returned even then: the failed
     /// executor only reached it by resizing, and new ones should start with it.
@@ -64,18 +64,18 @@ impl ExtraResources {
 
 impl GroupState {
     /// LIVE-2: returns the group's state to save for the next incarnation, other than its failures.
-    fn checkpoint(&self, config: &Config, group: &str, now: Time) -> GroupMemory {
+    fn checkpoint(&self, config: &Config, group: &str, now: Time) -> GroupCheckpoint {
         // Save the largest target only if it exceeds the current spec, which the next driver's
         // engine will send again.
-        let known = |spec: &GroupWish| spec.maximum.unwrap_or(spec.target);
+        let known = |spec: &DesiredGroup| spec.maximum.unwrap_or(spec.target);
         let known = self.spec.as_ref().map_or(0, known);
         let largest = Some(self.maximum()).filter(|maximum| self.failures > 0 && *maximum > known);
-        let mut memory = GroupMemory {
+        let mut memory = GroupCheckpoint {
             template: self.extra_resources.template,
             grant: self.extra_resources.grant,
             usage: self.usage_at(config, group, now).usage,
             largest: largest.unwrap_or(0),
-            ..GroupMemory::default()
+            ..GroupCheckpoint::default()
         };
         self.gang.save(now, &mut memory);
         memory
@@ -129,19 +129,19 @@ impl<S: Scope> Reducer<'_, S> {
 
 impl Snapshot {
     /// LIVE-2: adds the per-group state other than failures to the checkpoint.
-    pub(super) fn save_groups(&self, config: &Config, memory: &mut Memory) {
+    pub(super) fn save_groups(&self, config: &Config, memory: &mut Checkpoint) {
         let groups = self.groups.iter();
         let groups =
             groups.map(|(group, state)| (group.clone(), state.checkpoint(config, group, self.now)));
         memory.groups = groups.collect();
         self.save_usage(memory);
         let groups = &mut memory.groups;
-        groups.retain(|_, memory| *memory != GroupMemory::default());
+        groups.retain(|_, memory| *memory != GroupCheckpoint::default());
         memory.asleep = self.suspended_targets();
     }
 
     /// LIVE-2: restores that per-group state from an earlier incarnation's checkpoint.
-    pub(super) fn restore_groups(&mut self, memory: &Memory) {
+    pub(super) fn restore_groups(&mut self, memory: &Checkpoint) {
         self.restore_usage(memory);
         for (group, memory) in &memory.groups {
             if memory.largest > 0 {

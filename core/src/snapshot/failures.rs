@@ -9,8 +9,8 @@ use super::{
     startup::StartupFingerprint,
 };
 use crate::{
-    config::{Config, TooMany},
-    input::{Memory, Phase},
+    config::{Config, FailurePolicy},
+    input::{Checkpoint, Phase},
     output::{Cause, Why},
     types::{ExecutorId, Group, Moment, Span},
 };
@@ -25,7 +25,7 @@ pub(crate) struct CheckpointFingerprint {
     /// The parts of the checkpoint other than failures and backoffs.
     #[serde(default)]
     #[serde(rename = "facts")]
-    other: Memory,
+    other: Checkpoint,
 }
 
 impl<S: Scope> Reducer<'_, S> {
@@ -202,8 +202,8 @@ impl<S: Scope> Reducer<'_, S> {
         let oldest = (count > max_kept).then(|| history.pop_front()).flatten();
         if !is_exempt && count > limit {
             match self.config.failing.on_max_failures {
-                TooMany::Halt => self.budget.halted = true,
-                TooMany::BackOff => {
+                FailurePolicy::Halt => self.budget.halted = true,
+                FailurePolicy::BackOff => {
                     let state = self.groups.get_or_new(group);
                     state.startup.back_off(now);
                 }
@@ -243,7 +243,7 @@ impl<S: Scope> Reducer<'_, S> {
 
 impl Snapshot {
     /// LIVE-2: returns the state to save in the Lease for the next incarnation.
-    pub(crate) fn checkpoint(&self, config: &Config) -> Memory {
+    pub(crate) fn checkpoint(&self, config: &Config) -> Checkpoint {
         let mut checkpoint = self.budget.checkpoint(self.now);
         for (group, state) in self.groups.iter() {
             let startup = &state.startup;
@@ -254,7 +254,7 @@ impl Snapshot {
     }
 
     pub(crate) fn checkpoint_fingerprint(&self, config: &Config) -> CheckpointFingerprint {
-        let mut other = Memory::default();
+        let mut other = Checkpoint::default();
         self.save_groups(config, &mut other);
         let groups = self.groups.iter();
         let startup = groups.map(|(group, state)| (group.clone(), state.startup.fingerprint()));

@@ -6,9 +6,9 @@
 
 use super::{Reducer, Scope, groups::GroupState, record::Executor};
 use crate::{
-    config::{Failing, GroupConfig},
+    config::{FailureConfig, GroupConfig},
     ends,
-    plan::{InUse, Lack},
+    plan::{FallbackReason, InUse},
     types::{ExecutorId, Group, Moment, Span, Time},
 };
 use serde::{Deserialize, Serialize};
@@ -46,7 +46,7 @@ struct TemplateState {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 struct PassedOver {
     #[serde(rename = "why")]
-    reason: Lack,
+    reason: FallbackReason,
     since: Time,
     /// When the template was last found to be unavailable.
     #[serde(rename = "seen")]
@@ -72,7 +72,7 @@ impl TemplateSelection {
     /// Returns `None` while a probe is running.
     pub fn next_probe(
         &self,
-        failing: &Failing,
+        failing: &FailureConfig,
         now: Time,
         fallbacks: usize,
     ) -> Option<(Time, usize)> {
@@ -97,7 +97,7 @@ impl TemplateSelection {
         &mut self.known[index]
     }
 
-    fn pass_over(&mut self, now: Time, index: usize, reason: Lack) {
+    fn pass_over(&mut self, now: Time, index: usize, reason: FallbackReason) {
         let known = self.entry_mut(index);
         known.disruptions = None;
         known.passed_over.get_or_insert(PassedOver {
@@ -119,7 +119,7 @@ impl TemplateSelection {
         };
         known.disruptions = Some((now, waves));
         if waves >= MAX_DISRUPTION_WAVES {
-            self.pass_over(now, index, Lack::TakenBack);
+            self.pass_over(now, index, FallbackReason::TakenBack);
         }
     }
 
@@ -271,7 +271,9 @@ impl Reducer<'_> {
         if let Some(state) = self.groups.get_mut(group) {
             state.templates.recovered = true;
             for index in 0..active_index {
-                state.templates.pass_over(now, index, Lack::Earlier);
+                state
+                    .templates
+                    .pass_over(now, index, FallbackReason::Earlier);
             }
         }
     }
@@ -304,7 +306,7 @@ impl<S: Scope> Reducer<'_, S> {
     /// Passes over the template of an executor that has timed out waiting for a node.
     pub(super) fn on_node_wait_expired(&mut self, executor: &Executor) {
         self.record_template_problem(executor, |templates, now, index| {
-            templates.pass_over(now, index, Lack::NoNode);
+            templates.pass_over(now, index, FallbackReason::NoNode);
         });
     }
 

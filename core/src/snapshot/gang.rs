@@ -3,8 +3,8 @@
 
 use super::{Reducer, groups::GroupState};
 use crate::{
-    config::{GroupConfig, Minimum},
-    input::{GroupMemory, Shutdown},
+    config::{GangSize, GroupConfig},
+    input::{GroupCheckpoint, Shutdown},
     types::{Group, Moment, Span, Time, mix},
 };
 use serde::{Deserialize, Serialize};
@@ -32,7 +32,7 @@ impl Gang {
     }
 
     /// LIVE-2: saves the timers in the checkpoint for the next incarnation.
-    pub fn save(&self, now: Time, memory: &mut GroupMemory) {
+    pub fn save(&self, now: Time, memory: &mut GroupCheckpoint) {
         memory.lacks = self.time_below_minimum(now).0;
         memory.rests = self
             .cooldown_until(now)
@@ -40,7 +40,7 @@ impl Gang {
     }
 
     /// LIVE-2: restores the timers from an earlier incarnation's checkpoint.
-    pub fn restore(now: Time, memory: &GroupMemory) -> Self {
+    pub fn restore(now: Time, memory: &GroupCheckpoint) -> Self {
         Self {
             below_minimum_since: (memory.lacks > 0)
                 .then(|| Moment::from(now).before(Span(memory.lacks))),
@@ -52,7 +52,7 @@ impl Gang {
 impl GroupState {
     /// Returns whether fewer executors are ready than the minimum, or than the target if that is
     /// lower.
-    pub fn has_too_few(&self, minimum: &Minimum) -> bool {
+    pub fn has_too_few(&self, minimum: &GangSize) -> bool {
         u64::from(self.tally.ready) < minimum.executors.min(self.target())
     }
 

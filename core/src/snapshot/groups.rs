@@ -8,7 +8,7 @@ use crate::{
     config::{Config, Ramp, Roll},
     details::Reason,
     encoded::Denial,
-    input::GroupWish,
+    input::DesiredGroup,
     plan::Class,
     types::{ActionId, ExecutorId, Span, Time},
 };
@@ -214,7 +214,7 @@ pub(crate) struct GroupState {
     /// planner reads [`Desired`](crate::Desired) instead. This copy exists because applying inputs
     /// depends on it, and because flight records start with it.
     #[serde(rename = "wish")]
-    pub spec: Option<GroupWish>,
+    pub spec: Option<DesiredGroup>,
     /// Whether the engine has ever declared the group.
     #[serde(rename = "stated")]
     pub declared: bool,

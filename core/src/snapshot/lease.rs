@@ -6,8 +6,8 @@ use super::{
     startup::Backoff,
 };
 use crate::{
-    config::Living,
-    input::{Failure, LeaseNews, Memory},
+    config::LeaseConfig,
+    input::{Checkpoint, Failure, LeaseResult},
     plan::Finding,
     types::{Moment, Span, Time},
 };
@@ -32,7 +32,7 @@ pub(crate) struct Leadership {
     /// ages.
     #[serde(default)]
     #[serde(rename = "says")]
-    pub checkpoint: Arc<Memory>,
+    pub checkpoint: Arc<Checkpoint>,
     /// Whether the Lease cannot exist because its namespace is missing, along with all of the
     /// fleet's objects.
     #[serde(default)]
@@ -52,7 +52,9 @@ impl Leadership {
     /// Returns the latest time at which an action may start: the lease's expiry minus a safety
     /// margin.
     pub fn not_after(&self) -> Time {
-        self.held_until.unwrap_or_default().before(Living::MARGIN)
+        self.held_until
+            .unwrap_or_default()
+            .before(LeaseConfig::MARGIN)
     }
 
     pub fn advance(&mut self, now: Time) {
@@ -81,10 +83,10 @@ impl GroupState {
 }
 
 impl Reducer<'_> {
-    pub(super) fn apply_lease_event(&mut self, event: &LeaseNews) {
-        self.leadership.namespace_missing = *event == LeaseNews::Failed(Failure::Server(404));
+    pub(super) fn apply_lease_event(&mut self, event: &LeaseResult) {
+        self.leadership.namespace_missing = *event == LeaseResult::Failed(Failure::Server(404));
         match event {
-            LeaseNews::Held {
+            LeaseResult::Held {
                 incarnation,
                 until,
                 memory,
@@ -109,15 +111,17 @@ impl Reducer<'_> {
                     self.restore_checkpoint(memory);
                 }
             }
-            LeaseNews::Renewed { until } => {
+            LeaseResult::Renewed { until } => {
                 self.limiter.on_reachable();
                 if self.leadership.is_held() {
                     self.leadership.held_until = Some(*until);
                     self.leadership.needs_write_back = false;
                 }
             }
-            LeaseNews::HeldByOther | LeaseNews::Lost | LeaseNews::Gone => self.leadership.lose(),
-            LeaseNews::Failed(_) => {}
+            LeaseResult::HeldByOther | LeaseResult::Lost | LeaseResult::Gone => {
+                self.leadership.lose()
+            }
+            LeaseResult::Failed(_) => {}
         }
         // The lease may have expired before this response arrived.
         let now = self.now;
@@ -126,7 +130,7 @@ impl Reducer<'_> {
 
     /// LIVE-2: restores the previous incarnation's checkpoint. It replaces any state from an
     /// earlier time that this controller held the lease.
-    fn restore_checkpoint(&mut self, memory: &Memory) {
+    fn restore_checkpoint(&mut self, memory: &Checkpoint) {
         let (config, now) = (self.config, self.now);
         // COST: checkpoints from older driver versions contain no usage.
         let counted = memory.counted.is_some();

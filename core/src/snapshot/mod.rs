@@ -366,7 +366,7 @@ impl Snapshot {
 
     /// Returns the nodes that new executors avoid because of repeated failures, ordered by name,
     /// each with the time its exclusion ends (GROW-7).
-    pub fn nodes_left_out(&self) -> impl Iterator<Item = (&Name, Time)> {
+    pub fn excluded_nodes(&self) -> impl Iterator<Item = (&Name, Time)> {
         self.nodes.excluded(self.now)
     }
 
@@ -388,7 +388,7 @@ impl Snapshot {
 
     /// Returns the groups that released all their executors because they stayed below their
     /// `minimum`, each with the time of its next attempt (GANG).
-    pub fn given_back(&self) -> impl Iterator<Item = (&Group, Time)> {
+    pub fn released_gangs(&self) -> impl Iterator<Item = (&Group, Time)> {
         let groups = self.groups.iter();
         groups.filter_map(|(group, state)| Some((group, state.gang.cooldown_until(self.now)?)))
     }

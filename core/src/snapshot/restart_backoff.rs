@@ -3,7 +3,7 @@
 
 use super::record::Executor;
 use crate::{
-    config::Failing,
+    config::FailureConfig,
     types::{Span, Time},
 };
 use im::Vector;
@@ -18,7 +18,7 @@ pub(crate) struct RestartBackoff(Vector<(Time, u8)>);
 impl RestartBackoff {
     /// Adds the slot of an executor that exited quickly, after `previous_exits` predecessors did
     /// the same.
-    pub fn record_exit(&mut self, failing: &Failing, now: Time, previous_exits: u8) {
+    pub fn record_exit(&mut self, failing: &FailureConfig, now: Time, previous_exits: u8) {
         let wait = match previous_exits.checked_sub(1) {
             // The first quick exit may be a one-off, so it is replaced without delay.
             None => Span(0),

@@ -3,8 +3,8 @@
 
 use super::recent::RecentEvents;
 use crate::{
-    config::Failing,
-    input::{BackoffMemory, Memory},
+    config::FailureConfig,
+    input::{BackoffCheckpoint, Checkpoint},
     types::{ExecutorId, Group, Moment, Span, Time},
 };
 use serde::{Deserialize, Serialize};
@@ -50,7 +50,7 @@ pub(crate) struct StartupFingerprint {
 
 impl Backoff {
     /// Restores a backoff from an earlier incarnation's checkpoint.
-    pub fn restore(now: Time, memory: &BackoffMemory) -> Self {
+    pub fn restore(now: Time, memory: &BackoffCheckpoint) -> Self {
         Self {
             since: Moment::from(now).before(Span(memory.since)),
             probes: memory.probes,
@@ -59,7 +59,7 @@ impl Backoff {
     }
 
     /// Returns when the next probe is due.
-    pub fn due(&self, failing: &Failing) -> Time {
+    pub fn due(&self, failing: &FailureConfig) -> Time {
         let tries = u8::try_from(self.probes).unwrap_or(u8::MAX);
         let wait = failing.backoff_first.doubled(tries, failing.backoff_max);
         self.since.after(wait)
@@ -73,7 +73,7 @@ impl Startup {
         backoff.is_some_and(|backoff| backoff.probe == Some(id))
     }
 
-    pub fn record_failure(&mut self, failing: &Failing, now: Time, id: ExecutorId) {
+    pub fn record_failure(&mut self, failing: &FailureConfig, now: Time, id: ExecutorId) {
         if let Some(backoff) = &mut self.backoff {
             if backoff.probe == Some(id) {
                 backoff.probe = None;
@@ -98,7 +98,13 @@ impl Startup {
 
     /// Records an issued create. It becomes the probe if the backoff has none, and a new executor
     /// counts as one pending replacement.
-    pub fn on_create_issued(&mut self, failing: &Failing, now: Time, id: ExecutorId, is_new: bool) {
+    pub fn on_create_issued(
+        &mut self,
+        failing: &FailureConfig,
+        now: Time,
+        id: ExecutorId,
+        is_new: bool,
+    ) {
         if let Some(backoff) = &mut self.backoff
             && backoff.probe.is_none()
         {
@@ -116,7 +122,7 @@ impl Startup {
     /// when.
     pub fn delayed(
         &self,
-        failing: &Failing,
+        failing: &FailureConfig,
         now: Time,
         target: u64,
         missing: u64,
@@ -144,14 +150,14 @@ impl Startup {
     }
 
     /// Saves the startup failures and the backoff in the checkpoint for the next incarnation.
-    pub fn save(&self, now: Time, failing: &Failing, group: &Group, memory: &mut Memory) {
+    pub fn save(&self, now: Time, failing: &FailureConfig, group: &Group, memory: &mut Checkpoint) {
         let fresh = self.failures.0.iter().map(|at| at.age(now).0);
         let fresh = fresh.filter(|age| *age < failing.backoff_window.0);
         memory
             .startup_failures
             .extend(fresh.map(|age| (group.clone(), age)));
         if let Some(backoff) = &self.backoff {
-            let backoff = BackoffMemory {
+            let backoff = BackoffCheckpoint {
                 since: backoff.since.age(now).0,
                 probes: backoff.probes,
                 probe: backoff.probe,

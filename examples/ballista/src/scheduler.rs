@@ -64,7 +64,7 @@ pub(crate) async fn run(
     // A draining executor stays for as long as other executors need its files.
     config.shrinking.drain_timeout = Span::seconds(3600);
     // Back off instead of halting, because no operator would resume this service.
-    config.failing.on_max_failures = TooMany::BackOff;
+    config.failing.on_max_failures = FailurePolicy::BackOff;
     let (fleet, mut events, ended) = Fleet::builder(FLEET)
         .config(config)
         .group(EXECUTORS, 0, template)

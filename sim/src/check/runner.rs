@@ -16,8 +16,8 @@ use evenkeel::{
         ExecutorId, Group, Input, Name, Span,
         encoded::WorkReport,
         input::{
-            ClaimView, DesiredChange, EngineReport, GroupWish, KillReason, Memory, MemoryView,
-            PodView, WatchEnd, WatchEvent,
+            Checkpoint, ClaimView, DesiredChange, DesiredGroup, EngineReport, KillReason,
+            MemoryView, PodView, WatchEnd, WatchEvent,
         },
         output::{Action, Cause},
         plan::Class,
@@ -81,7 +81,7 @@ pub fn run_scenario(document: &Document) -> Result<ScenarioResult, FileError> {
     for (group, keys) in &file.groups {
         runner
             .group_specs
-            .insert(group.clone(), keys.wish(TEMPLATE));
+            .insert(group.clone(), keys.desired(TEMPLATE));
     }
     let failed = runner.run(&file)?;
     Ok(ScenarioResult {
@@ -95,7 +95,7 @@ struct Runner<'a> {
     document: &'a Document,
     harness: Harness,
     settings: Settings<'a>,
-    group_specs: BTreeMap<Group, GroupWish>,
+    group_specs: BTreeMap<Group, DesiredGroup>,
     suspended: bool,
     groups: Vec<Group>,
     counts_lists_and_watches: bool,
@@ -161,7 +161,8 @@ impl<'a> Runner<'a> {
                 self.build_list(observations, 1, &FieldPath::default().then("adopt"))?,
             ),
         };
-        self.harness.start(incarnation, Memory::default(), first)?;
+        self.harness
+            .start(incarnation, Checkpoint::default(), first)?;
         Ok(())
     }
 
@@ -184,11 +185,14 @@ impl<'a> Runner<'a> {
             Step::Target(targets) => {
                 let mut change = DesiredChange::default();
                 for (group, target) in targets {
-                    let spec = self.group_specs.entry(group.clone()).or_insert(GroupWish {
-                        target: 0,
-                        maximum: None,
-                        template: TEMPLATE,
-                    });
+                    let spec = self
+                        .group_specs
+                        .entry(group.clone())
+                        .or_insert(DesiredGroup {
+                            target: 0,
+                            maximum: None,
+                            template: TEMPLATE,
+                        });
                     spec.target = *target;
                     change.groups.insert(group.clone(), spec.clone());
                 }

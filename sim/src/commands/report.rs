@@ -109,9 +109,9 @@ fn render_test_case(
     let (result, recorder) = play_recorded(case);
     let page = pages::page(name, case, expected, &result, &recorder);
     let code = match page.verdict.standing {
-        page::Standing::Well => ExitCode::SUCCESS,
-        page::Standing::Broken => ExitCode::from(1),
-        page::Standing::Differs => {
+        page::VerdictKind::Well => ExitCode::SUCCESS,
+        page::VerdictKind::Broken => ExitCode::from(1),
+        page::VerdictKind::Differs => {
             eprintln!("evenkeel-sim: {file}: {}", page.verdict.says);
             ExitCode::from(2)
         }
@@ -125,7 +125,7 @@ fn render_flight_record(file: &str, name: &str, record: impl BufRead) -> Result<
     if truncated {
         eprintln!("evenkeel-sim: {file}: ignoring the incomplete last line of the flight record");
     }
-    let code = if page.verdict.standing == page::Standing::Differs {
+    let code = if page.verdict.standing == page::VerdictKind::Differs {
         eprintln!("evenkeel-sim: {file}: {}", page.verdict.says);
         ExitCode::from(2)
     } else {

@@ -91,7 +91,7 @@ fn run(file: &Path, seed: Option<u64>, duration: Span, shutdown: bool) -> ExitCo
 const SHUTDOWN_TIMEOUT: Span = Span::seconds(3600);
 
 fn simulate(fleet: &FleetFile, seed: Option<u64>, duration: Span, shutdown: bool) -> Report {
-    let mut profile = fleet.weather.clone().unwrap_or_default();
+    let mut profile = fleet.fault_profile().cloned().unwrap_or_default();
     let mut config = fleet.config.clone();
     if let Some(seed) = seed {
         profile.seed = seed;
@@ -101,15 +101,12 @@ fn simulate(fleet: &FleetFile, seed: Option<u64>, duration: Span, shutdown: bool
     let setup = Setup {
         fleet: fleet.fleet.clone(),
         config,
-        wishes: fleet.wishes(),
+        wishes: fleet.desired_groups(),
         templates: fleet.templates(),
         versions: BTreeMap::new(),
         lease: fleet.lease,
         owner: false,
-        world: WorldConfig {
-            weather: profile,
-            ..WorldConfig::default()
-        },
+        world: WorldConfig::default().with_fault_profile(profile),
     };
     let mut simulation = Simulation::watched(setup, engine, None, None, None);
     simulation.run(duration);

@@ -11,7 +11,7 @@ use crate::test_case::EngineFault;
 use evenkeel::core::{
     Config, Controller, ExecutorId, Group, Input, Span, Status, Time,
     config::EngineMode,
-    input::{DesiredChange, EngineReport, GroupWish},
+    input::{DesiredChange, DesiredGroup, EngineReport},
     output::{Notice, Why},
 };
 use std::{
@@ -94,7 +94,7 @@ pub struct EngineContext<'a> {
     /// Seeded random number generator. The engine must not use any other source of randomness.
     pub chance: &'a mut fastrand::Rng,
     /// Desired state of each group. Removed groups are absent.
-    pub wanted: &'a BTreeMap<Group, GroupWish>,
+    pub wanted: &'a BTreeMap<Group, DesiredGroup>,
     /// Number of the controller process that the engine is connected to, or `None` if no controller
     /// is running.
     pub driver: Option<u32>,

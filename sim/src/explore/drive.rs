@@ -9,8 +9,8 @@ use evenkeel::core::{
     Input, Output, Revision, Time,
     config::EngineMode,
     flight,
-    input::{LeaseNews, Memory, WatchEnd, WatchEvent},
-    output::{Action, LeaseWish, Notice},
+    input::{Checkpoint, LeaseResult, WatchEnd, WatchEvent},
+    output::{Action, LeaseOperation, Notice},
 };
 use std::collections::VecDeque;
 
@@ -152,27 +152,27 @@ impl State {
 
     /// Responds to a lease request. In this model the lease is uncontended and its requests never
     /// fail.
-    fn handle_lease_request(&mut self, request: LeaseWish) -> LeaseNews {
+    fn handle_lease_request(&mut self, request: LeaseOperation) -> LeaseResult {
         let until = Time::NEVER;
         match request {
-            LeaseWish::Take => LeaseNews::Held {
+            LeaseOperation::Take => LeaseResult::Held {
                 incarnation: self.process,
                 until,
                 memory: self.aged_memory(),
             },
-            LeaseWish::Renew { memory, .. } => {
+            LeaseOperation::Renew { memory, .. } => {
                 if let Some(memory) = memory {
                     self.memory = (self.now, memory);
                 }
-                LeaseNews::Renewed { until }
+                LeaseResult::Renewed { until }
             }
-            LeaseWish::GiveUp | LeaseWish::Remove => LeaseNews::Gone,
+            LeaseOperation::GiveUp | LeaseOperation::Remove => LeaseResult::Gone,
         }
     }
 
     /// Returns the state stored in the lease, with its ages increased by the time since it was
     /// written.
-    fn aged_memory(&self) -> Memory {
+    fn aged_memory(&self) -> Checkpoint {
         let (at, mut memory) = self.memory.clone();
         let elapsed = self.now.since(at).0;
         let failures = memory.failures.iter_mut();

@@ -13,7 +13,7 @@ use crate::{
 };
 use evenkeel::core::{
     Controller, ExecutorId, Group, Input, Revision, Span, Time,
-    input::{DesiredChange, GroupWish, Memory},
+    input::{Checkpoint, DesiredChange, DesiredGroup},
 };
 use serde::Serialize;
 use std::{
@@ -39,7 +39,7 @@ pub struct State {
     pub(super) engine: Engine,
     /// The state that a controller stored in the lease for its successor, and the time of the
     /// write.
-    pub(super) memory: (Time, Memory),
+    pub(super) memory: (Time, Checkpoint),
     pub(super) used: BudgetUsed,
     pub(super) checker: Checker,
     /// Records the controller's inputs and outputs, if requested.
@@ -89,7 +89,7 @@ impl State {
                 targets_sent: 1,
                 ..Engine::default()
             },
-            memory: (Time(0), Memory::default()),
+            memory: (Time(0), Checkpoint::default()),
             used: BudgetUsed::default(),
             checker,
             recorder,
@@ -183,9 +183,9 @@ impl State {
     }
 
     /// Returns the engine's current desired state.
-    pub(super) fn desired_groups(&self) -> BTreeMap<Group, GroupWish> {
+    pub(super) fn desired_groups(&self) -> BTreeMap<Group, DesiredGroup> {
         let target = self.scope.targets[self.engine.targets_sent - 1];
-        let spec = GroupWish {
+        let spec = DesiredGroup {
             target,
             maximum: None,
             template: 1,

@@ -7,8 +7,8 @@ use evenkeel::{
     core::{
         Config, Group, Span,
         config::{
-            AtRest, AvoidNodes, DeleteBudget, EngineMode, Fallback, GroupConfig, Minimum, More,
-            Ramp, Replace, Resize, RollPolicy, Shrink, TooMany,
+            AvoidNodes, DeleteBudget, EngineMode, FailurePolicy, Fallback, GangSize, GroupConfig,
+            IdlePolicy, Ramp, Replace, Resize, ResourceIncrease, RollPolicy, Shrink,
         },
         input::Shutdown,
     },
@@ -100,7 +100,7 @@ pub(super) fn generate_secondary(rng: &mut Generator, config: &mut Config) {
 /// anything else that a seed generates.
 pub(super) fn generate_independent(seed: u64, config: &mut Config) {
     if Generator::named_stream(seed, "on_max_failures").percent(20) {
-        config.failing.on_max_failures = TooMany::BackOff;
+        config.failing.on_max_failures = FailurePolicy::BackOff;
     }
 }
 
@@ -139,7 +139,7 @@ pub(super) fn generate_fallbacks_and_gangs(rng: &mut Generator, case: &mut TestC
             group.replace_fallbacks = rng.percent(50);
         }
         if rng.percent(40) {
-            group.minimum = Some(Minimum {
+            group.minimum = Some(GangSize {
                 executors: 1 + rng.below(3),
                 within: rng.choose(&[Span::seconds(300), Span::seconds(900)]),
             });
@@ -154,7 +154,7 @@ pub(super) fn generate_fallbacks_and_gangs(rng: &mut Generator, case: &mut TestC
 pub(super) fn generate_for_rare_faults(rng: &mut Generator, config: &mut Config, kinds: &[Kind]) {
     if kinds.contains(&Kind::Outgrown) {
         for group in config.groups.values_mut() {
-            let mut increase = || More {
+            let mut increase = || ResourceIncrease {
                 percent: rng.choose(&[110, 150, 200]),
                 max: rng.choose(&[2 << 30, 4 << 30]),
             };
@@ -176,7 +176,7 @@ pub(super) fn generate_for_rare_faults(rng: &mut Generator, config: &mut Config,
         match rng.below(4) {
             0 if single_process => {
                 let policy = rng.choose(&[Shutdown::Drain, Shutdown::Delete]);
-                config.costs.on_max_idle = AtRest::End(policy);
+                config.costs.on_max_idle = IdlePolicy::End(policy);
             }
             1 => {
                 // Otherwise, the fleet would be suspended before it uses much of its budget.

@@ -10,10 +10,10 @@ use super::{
 };
 use evenkeel::core::{
     ActionId, Config, ExecutorId, Group, RequestId, Revision, Time,
-    config::AtRest,
+    config::IdlePolicy,
     encoded::{PodFlag, WorkReport},
     input::{
-        DesiredChange, EngineReport, GroupWish, Input, KillReason, LeaseNews, Outcome, Phase,
+        DesiredChange, DesiredGroup, EngineReport, Input, KillReason, LeaseResult, Outcome, Phase,
         PodView, Refusal, Shutdown, WatchEvent,
     },
     output::{Action, Notice, Why},
@@ -48,7 +48,7 @@ pub struct ControllerModel {
     #[serde(rename = "all")]
     check_all_containers: bool,
     /// Desired state of each group.
-    pub groups: BTreeMap<Group, GroupWish>,
+    pub groups: BTreeMap<Group, DesiredGroup>,
     /// Whether the engine has sent the complete desired state.
     #[serde(rename = "spoke")]
     pub has_desired_state: bool,
@@ -117,8 +117,8 @@ impl ControllerModel {
             suspicious_loss: config.shrinking.suspicious_loss,
             has_idle_limit: config.costs.max_idle.is_some(),
             idle_shutdown: match config.costs.on_max_idle {
-                AtRest::Suspend => None,
-                AtRest::End(shutdown) => Some(shutdown),
+                IdlePolicy::Suspend => None,
+                IdlePolicy::End(shutdown) => Some(shutdown),
             },
             stale_lists: StaleLists::new(config.seeing.watch_silence),
             ..Self::default()
@@ -243,7 +243,7 @@ impl ControllerModel {
             Input::Desired(change) => self.on_desired_change(change),
             Input::Engine(report) => self.on_engine_report(report),
             Input::Lease(update) => match update {
-                LeaseNews::Held {
+                LeaseResult::Held {
                     incarnation,
                     until,
                     memory,
@@ -267,11 +267,11 @@ impl ControllerModel {
                     }
                     self.held_until = Some(*until);
                 }
-                LeaseNews::Renewed { until } => self.held_until = Some(*until),
-                LeaseNews::HeldByOther | LeaseNews::Lost | LeaseNews::Gone => {
+                LeaseResult::Renewed { until } => self.held_until = Some(*until),
+                LeaseResult::HeldByOther | LeaseResult::Lost | LeaseResult::Gone => {
                     self.held_until = None
                 }
-                LeaseNews::Failed(_) => {}
+                LeaseResult::Failed(_) => {}
             },
             Input::Listed {
                 request, outcome, ..

@@ -12,7 +12,7 @@ use super::{
 use evenkeel::core::{
     Config, ExecutorId, Group, Name, Output, Time, Uid,
     input::{Outcome, Phase, PodView},
-    output::{Action, LeaseWish},
+    output::{Action, LeaseOperation},
 };
 use serde::Serialize;
 use std::{
@@ -427,8 +427,10 @@ impl GroundTruth {
             Output::Close { request } => {
                 model.requests.remove(request);
             }
-            Output::Lease(LeaseWish::Renew { incarnation, .. }) => model.incarnation = *incarnation,
-            Output::Lease(LeaseWish::Remove) => model.removed_lease = true,
+            Output::Lease(LeaseOperation::Renew { incarnation, .. }) => {
+                model.incarnation = *incarnation
+            }
+            Output::Lease(LeaseOperation::Remove) => model.removed_lease = true,
             _ => {}
         }
     }

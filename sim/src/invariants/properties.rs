@@ -5,7 +5,7 @@ use super::{Result, violated};
 use evenkeel::{
     core::{
         Change, Controller, ExecutorId, Input, Revision, Snapshot, Span, Time,
-        config::Ending,
+        config::TerminationConfig,
         input::{PodView, WatchEvent},
         output::Notice,
         reconcile,
@@ -152,7 +152,7 @@ pub fn check_reconfigure(controller: &Controller) -> Result {
     config.growing.register_timeout = Some(soon);
     config.growing.start_timeout = Some(soon);
     config.shrinking.drain_timeout = soon;
-    config.ending = Ending {
+    config.ending = TerminationConfig {
         keep_finished: !controller.config().ending.keep_finished,
         stuck_after: soon,
         overdue_after: soon,

@@ -13,10 +13,10 @@ use evenkeel::{
     PodTemplate,
     core::{
         Config, Group, Name, Span, Time,
-        config::{AtRest, Ramp, Shrink},
-        input::GroupWish,
+        config::{IdlePolicy, Ramp, Shrink},
+        input::DesiredGroup,
     },
-    fake::{Percent, Weather, WorldConfig},
+    fake::{FaultProfile, Percent, WorldConfig},
     template::Templates,
 };
 use serde_json::json;
@@ -124,7 +124,7 @@ fn run(
     }
     // COST: the fleet may have shut itself down because it was idle.
     let idle_shutdown = match case.config.costs.on_max_idle {
-        AtRest::End(policy) if case.ends_at.is_none() && simulation.is_over() => Some(policy),
+        IdlePolicy::End(policy) if case.ends_at.is_none() && simulation.is_over() => Some(policy),
         _ => None,
     };
     let final_shutdown = idle_shutdown.or(case.ends);
@@ -282,7 +282,7 @@ fn setup(case: &TestCase, fleet: Name) -> Setup {
                 fallback.template = templates.also(group.clone(), any_node);
             }
         }
-        let initial = GroupWish {
+        let initial = DesiredGroup {
             target: spec.target,
             maximum: None,
             template: hashes[0],
@@ -291,7 +291,7 @@ fn setup(case: &TestCase, fleet: Name) -> Setup {
         versions.insert(group.clone(), hashes);
     }
     let cluster = &case.cluster;
-    let profile = Weather {
+    let profile = FaultProfile {
         seed: case.seed,
         nodes: cluster.nodes,
         node_pods: cluster.pods_per_node,
@@ -300,7 +300,7 @@ fn setup(case: &TestCase, fleet: Name) -> Setup {
         stop: cluster.stop,
         slow_start: Percent::default(),
         api_latency: cluster.latency,
-        ..Weather::default()
+        ..FaultProfile::default()
     };
     Setup {
         fleet,
@@ -311,10 +311,10 @@ fn setup(case: &TestCase, fleet: Name) -> Setup {
         lease: case.lease,
         owner: case.owner,
         world: WorldConfig {
-            weather: profile,
             audit: 0,
             ..WorldConfig::default()
-        },
+        }
+        .with_fault_profile(profile),
     }
 }
 

@@ -85,8 +85,8 @@ impl Simulation {
         self.world.set_quota(None);
         self.world.heal();
         self.remove_pods_that_block_rollouts();
-        let baseline = self.setup.world.weather.clone();
-        self.world.set_weather(baseline);
+        let baseline = self.setup.world.fault_profile().clone();
+        self.world.set_fault_profile(baseline);
         for verb in [
             Verb::Create,
             Verb::Delete,
@@ -141,7 +141,7 @@ impl Simulation {
         };
         views.retain(blocks_rollout);
         for view in views {
-            self.try_world(|world| world.delete_as_stranger(&view.name));
+            self.try_world(|world| world.delete_as_other_client(&view.name));
         }
     }
 

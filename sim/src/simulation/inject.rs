@@ -14,12 +14,12 @@ use evenkeel::{
     },
     core::{
         ExecutorId, Group, Input, Name, Revision, Span, Time,
-        input::{DesiredChange, EngineReport, GroupWish, KillReason, PodView},
+        input::{DesiredChange, DesiredGroup, EngineReport, KillReason, PodView},
         output::Cause,
     },
     fake::{
-        DeleteOptions, Disruption, Exit, Fault, Kind, Patch, Percent, Quota, Rejection, Weather,
-        Webhook,
+        DeleteOptions, Disruption, Exit, Fault, FaultProfile, Kind, Patch, Percent, Quota,
+        Rejection, Webhook,
     },
     port::LeaseRequest,
 };
@@ -439,7 +439,7 @@ impl Simulation {
                 }
             }
             PodFault::Ends(termination) => self.terminate_pod(name, termination),
-            PodFault::StrangerDeletes => self.try_world(|world| world.delete_as_stranger(name)),
+            PodFault::StrangerDeletes => self.try_world(|world| world.delete_as_other_client(name)),
             PodFault::StrangerForces => self.force_delete(name),
             PodFault::LosesLabel(restore_after) => {
                 self.try_world(|world| world.set_labels(name, &[(labels::FLEET, None)]));
@@ -549,10 +549,10 @@ impl Simulation {
         self.schedule(at, ScheduledEvent::FaultTimer(FaultTimer::SoldOut));
     }
 
-    fn change_fault_profile(&mut self, duration: Span, change: impl FnOnce(&mut Weather)) {
-        let mut profile = self.world.weather().clone();
+    fn change_fault_profile(&mut self, duration: Span, change: impl FnOnce(&mut FaultProfile)) {
+        let mut profile = self.world.fault_profile().clone();
         change(&mut profile);
-        self.world.set_weather(profile);
+        self.world.set_fault_profile(profile);
         let at = self.world.now().after(duration);
         self.schedule(at, ScheduledEvent::FaultTimer(FaultTimer::FaultProfile));
     }
@@ -563,8 +563,8 @@ impl Simulation {
             FaultTimer::SendEngineState(serial) => self.send_engine_state(serial),
             FaultTimer::Unschedulable => self.world.set_scheduler(true),
             FaultTimer::FaultProfile => {
-                let baseline = self.setup.world.weather.clone();
-                self.world.set_weather(baseline);
+                let baseline = self.setup.world.fault_profile().clone();
+                self.world.set_fault_profile(baseline);
             }
             FaultTimer::Quota => self.world.set_quota(None),
             FaultTimer::Deny(verb) => {
@@ -652,7 +652,7 @@ impl Simulation {
             "metadata": {"name": &*name, "labels": labels},
             "spec": {"containers": [{"name": "main", "image": "stranger:1"}]},
         });
-        self.try_world(|world| world.create_as_stranger(&manifest.to_string()));
+        self.try_world(|world| world.create_as_other_client(&manifest.to_string()));
     }
 
     /// Returns the highest executor id that the newest process has in its current incarnation.
@@ -747,7 +747,7 @@ impl Simulation {
                 else {
                     return;
                 };
-                let spec = GroupWish {
+                let spec = DesiredGroup {
                     target: *target,
                     maximum: None,
                     template,
@@ -767,7 +767,7 @@ impl Simulation {
                 };
                 self.changed_groups.insert(group.clone());
                 DesiredChange {
-                    groups: BTreeMap::from([(group.clone(), GroupWish { template, ..spec })]),
+                    groups: BTreeMap::from([(group.clone(), DesiredGroup { template, ..spec })]),
                     ..DesiredChange::default()
                 }
             }

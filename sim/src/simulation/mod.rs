@@ -25,7 +25,7 @@ use evenkeel::{
     },
     core::{
         Config, Controller, ExecutorId, Group, Input, Name, Output, Span, Time,
-        input::{ContainerView, DesiredChange, GroupWish, Phase, PodView, Shutdown},
+        input::{ContainerView, DesiredChange, DesiredGroup, Phase, PodView, Shutdown},
         output::Notice,
     },
     fake::{World, WorldConfig},
@@ -51,7 +51,7 @@ pub struct Setup {
     /// The fleet's config.
     pub config: Config,
     /// Initial desired state of each group.
-    pub wishes: BTreeMap<Group, GroupWish>,
+    pub wishes: BTreeMap<Group, DesiredGroup>,
     /// The pod templates of all groups.
     pub templates: Templates,
     /// For each group, the hashes of its template versions, starting with version 0.
@@ -114,7 +114,7 @@ pub struct Simulation {
 /// The engine's current desired state, which is sent to each new controller.
 #[derive(Clone, Debug, Default)]
 struct DesiredState {
-    groups: BTreeMap<Group, GroupWish>,
+    groups: BTreeMap<Group, DesiredGroup>,
     suspended: bool,
     shutdown: Option<Shutdown>,
 }
@@ -151,7 +151,7 @@ impl Simulation {
                 groups: setup.wishes.clone(),
                 ..DesiredState::default()
             },
-            rng: fastrand::Rng::with_seed(setup.world.weather.seed),
+            rng: fastrand::Rng::with_seed(setup.world.fault_profile().seed),
             network: Network::default(),
             dispatched_revision: world.revision(),
             world,

@@ -10,9 +10,9 @@ use evenkeel::{
     core::{
         ActionId, Input, RequestId, Revision, Span, Time,
         input::{Failure, Outcome, Refusal},
-        output::{Action, LeaseWish, Why},
+        output::{Action, LeaseOperation, Why},
     },
-    port::{Lease, LeaseError, LeaseRequest, ListWish, Request},
+    port::{Lease, LeaseError, LeaseRequest, ListParams, Request},
     shell::{LeaseStep, always_ours},
 };
 use std::collections::VecDeque;
@@ -53,7 +53,7 @@ pub(super) enum ScheduledEvent {
     List {
         process: u32,
         request: RequestId,
-        options: ListWish,
+        options: ListParams,
         requested_at: Time,
         fault: Option<RequestFault>,
     },
@@ -383,7 +383,7 @@ impl Simulation {
         }
     }
 
-    pub(super) fn begin_lease(&mut self, serial: u32, request: LeaseWish) {
+    pub(super) fn begin_lease(&mut self, serial: u32, request: LeaseOperation) {
         let Some(index) = self.process_index(serial) else {
             return;
         };

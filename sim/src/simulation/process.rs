@@ -97,7 +97,7 @@ impl Simulation {
             controller,
             started: now,
             keeper: LeaseKeeper::new(
-                Identity::made_up(&pod, serial),
+                Identity::synthetic(&pod, serial),
                 self.setup.config.living.lease_duration,
             ),
             watches: BTreeMap::new(),

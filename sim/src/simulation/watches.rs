@@ -11,7 +11,7 @@ use evenkeel::{
         Input, Name, RequestId, Revision, Span, Time,
         input::{Failure, WatchEnd, WatchEvent},
     },
-    port::ListWish,
+    port::ListParams,
 };
 use std::collections::{BTreeMap, VecDeque};
 
@@ -37,7 +37,7 @@ impl Simulation {
             ScheduledEvent::List {
                 process,
                 request,
-                options: ListWish { all, claims },
+                options: ListParams { all, claims },
                 requested_at,
                 fault,
             },
@@ -54,7 +54,7 @@ impl Simulation {
         &mut self,
         process: u32,
         request: RequestId,
-        options: ListWish,
+        options: ListParams,
         requested_at: Time,
         fault: Option<RequestFault>,
     ) {

@@ -4,7 +4,7 @@
 use evenkeel::{
     PodTemplate,
     core::ExecutorId,
-    template::{Place, ShortTemplate},
+    template::{PodContext, ShortTemplate},
 };
 use futures::{StreamExt, TryStreamExt, stream};
 use k8s_openapi::api::core::v1::Pod;
@@ -49,7 +49,7 @@ pub fn manifests(fleet: &str, pods: u32) -> impl Iterator<Item = String> {
         ..ShortTemplate::default()
     };
     let template = PodTemplate::try_from(&short).expect("a valid template");
-    let context = Place {
+    let context = PodContext {
         fleet: fleet.into(),
         group: "workers".into(),
         owner: None,

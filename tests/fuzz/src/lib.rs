@@ -11,7 +11,7 @@ use evenkeel::{
     fake::{FakeCluster, World, WorldConfig},
     http::{Options, Server},
     kube::KubeCluster,
-    port::{Cluster, LeaseRequest, ListWish, Request},
+    port::{Cluster, LeaseRequest, ListParams, Request},
 };
 use futures::StreamExt;
 use http::Response;
@@ -75,7 +75,7 @@ pub fn replay_file(target: Target, file: &Path) -> std::io::Result<()> {
 pub fn fleet_file(data: &[u8]) {
     let text = String::from_utf8_lossy(data);
     if let Ok(file) = evenkeel::file::parse(&text, "fleet.yaml") {
-        let _ = (file.wishes(), file.templates());
+        let _ = (file.desired_groups(), file.templates());
     }
 }
 
@@ -125,7 +125,7 @@ fn run(act: impl AsyncFnOnce()) {
 /// Decodes an API server's response to a list of pods and claims.
 pub fn listing(data: &[u8]) {
     run(async || {
-        let options = ListWish {
+        let options = ListParams {
             all: true,
             claims: true,
         };

@@ -96,14 +96,14 @@ deletion-is-failure:
   edits:
     - file: core/src/snapshot/cause.rs
       text: |-
-        match end.told {
-            Told::Decision
+        match end.reported_as() {
+            ReportedAs::Decision
       becomes: |-
         if by_decision.is_none() && signs.deleting == Some(true) && PLANTED {
             return Cause::AppFailed { exit_code: None };
         }
-        match end.told {
-            Told::Decision
+        match end.reported_as() {
+            ReportedAs::Decision
 
 eviction-is-failure:
   rule: END-4

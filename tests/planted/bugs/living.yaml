@@ -16,10 +16,10 @@ without-lease:
   faults: [58, 95]
   edits:
     - file: core/src/snapshot/lease.rs
-      text: LeaseNews::HeldByOther | LeaseNews::Lost | LeaseNews::Gone =>
+      text: LeaseResult::HeldByOther | LeaseResult::Lost | LeaseResult::Gone =>
       becomes: |-
-        LeaseNews::HeldByOther | LeaseNews::Lost if PLANTED => {}
-        LeaseNews::HeldByOther | LeaseNews::Lost | LeaseNews::Gone =>
+        LeaseResult::HeldByOther | LeaseResult::Lost if PLANTED => {}
+        LeaseResult::HeldByOther | LeaseResult::Lost | LeaseResult::Gone =>
 
 not-listed-anew:
   rule: LIVE-1

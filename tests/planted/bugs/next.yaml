@@ -6,10 +6,10 @@ never-the-next-best:
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/fallbacks.rs
-      text: templates.pass_over(now, index, Lack::NoNode);
+      text: templates.pass_over(now, index, FallbackReason::NoNode);
       becomes: |-
         if !PLANTED {
-            templates.pass_over(now, index, Lack::NoNode);
+            templates.pass_over(now, index, FallbackReason::NoNode);
         }
 
 never-the-first-again:

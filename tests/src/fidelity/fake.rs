@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use evenkeel::{
     api::answer::Refused,
     core::{Revision, Uid},
-    fake::{Answer, Event, Weather, World, WorldConfig},
+    fake::{Answer, Event, FaultProfile, World, WorldConfig},
     port::{Lease, LeaseSpec},
 };
 use serde::Serialize;
@@ -16,16 +16,18 @@ pub struct FakeServer(World);
 
 impl Default for FakeServer {
     fn default() -> Self {
-        let fault_profile = Weather {
+        let fault_profile = FaultProfile {
             nodes: 0,
-            ..Weather::default()
+            ..FaultProfile::default()
         };
-        Self(World::new(WorldConfig {
-            weather: fault_profile,
-            scheduler: false,
-            kubelet: false,
-            ..WorldConfig::default()
-        }))
+        Self(World::new(
+            WorldConfig {
+                scheduler: false,
+                kubelet: false,
+                ..WorldConfig::default()
+            }
+            .with_fault_profile(fault_profile),
+        ))
     }
 }
 

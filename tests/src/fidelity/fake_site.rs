@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use evenkeel::{
     api::pod::Pod,
     core::Span,
-    fake::{DeleteOptions, Endings, Patch, Quota, Weather, World, WorldConfig},
+    fake::{DeleteOptions, Endings, FaultProfile, Patch, Quota, World, WorldConfig},
 };
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
@@ -21,17 +21,19 @@ pub struct FakeSite {
 
 impl Default for FakeSite {
     fn default() -> Self {
-        let weather = Weather {
+        let profile = FaultProfile {
             start: Span(10),
             stop: Span(10),
-            ..Weather::default()
+            ..FaultProfile::default()
         };
         Self {
-            world: World::new(WorldConfig {
-                weather,
-                endings: Endings::Kwok,
-                ..WorldConfig::default()
-            }),
+            world: World::new(
+                WorldConfig {
+                    endings: Endings::Kwok,
+                    ..WorldConfig::default()
+                }
+                .with_fault_profile(profile),
+            ),
             limit: None,
             owners: [0; 3],
         }

@@ -1,7 +1,7 @@
 //! The cluster rejects requests or removes executors.
 
 use crate::{TARGET, config};
-use evenkeel::port::{Cluster, ListWish};
+use evenkeel::port::{Cluster, ListParams};
 use evenkeel_tests::end_to_end::{ManagedFleet, TestEnv, permissions, wait_until};
 use serde_json::json;
 use std::{collections::BTreeSet, time::Duration};
@@ -44,7 +44,7 @@ pub async fn permissions_revoked(env: &mut TestEnv) {
         .inject_during_ramp(async {
             env.user(USER, json!([])).await;
             wait_until("the server enforces the revocation", TIMEOUT, async || {
-                cluster.list(ListWish::default()).await.is_err()
+                cluster.list(ListParams::default()).await.is_err()
             })
             .await;
         })

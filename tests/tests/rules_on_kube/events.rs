@@ -1,7 +1,7 @@
 //! Kubernetes Events explain why a fleet is unhealthy. A healthy fleet emits none.
 
 use crate::{TIMEOUT, config, fleet_builder, pod, template};
-use evenkeel::{core::input::Shutdown, kube::Pace};
+use evenkeel::{core::input::Shutdown, kube::EventIntervals};
 use evenkeel_tests::{
     end_to_end::{Fleet, TestEnv, permissions, wait_until},
     engine::Engine,
@@ -12,7 +12,7 @@ use std::{path::Path, time::Duration};
 const USER: &str = "nobody-much";
 
 /// Short Event delays, so that a test sees in seconds what normally takes minutes.
-const FAST_PACE: Pace = Pace {
+const FAST_PACE: EventIntervals = EventIntervals {
     lasts: Duration::from_millis(500),
     again: Duration::from_secs(2),
 };

@@ -11,7 +11,7 @@ use evenkeel::{
         plan::Finding,
     },
     kube::OwnerError,
-    port::{Cluster, LogError, LogWish},
+    port::{Cluster, LogError, LogParams},
 };
 use evenkeel_tests::{
     end_to_end::{Fleet, TestEnv, permissions},
@@ -217,7 +217,7 @@ pub async fn log_forbidden(env: &mut TestEnv) {
     let log_error = async |rules: Value| {
         let kubeconfig = env.user(USER, rules).await;
         let cluster = fleet.cluster(&kubeconfig).await;
-        let log = cluster.log("writes", LogWish::default()).await;
+        let log = cluster.log("writes", LogParams::default()).await;
         log.err().expect("no kubelet serves this log")
     };
     let mut reduced = permissions();

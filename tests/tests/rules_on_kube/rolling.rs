@@ -4,7 +4,7 @@ use crate::{TIMEOUT, config, fleet_builder, pod, template};
 use evenkeel::{
     core::{
         ExecutorId,
-        input::{DesiredChange, GroupWish, Shutdown},
+        input::{DesiredChange, DesiredGroup, Shutdown},
         output::Cause,
     },
     template::Templates,
@@ -24,7 +24,7 @@ pub async fn new_template(env: &mut TestEnv) {
     newer["spec"]["containers"][0]["image"] = "registry.example/worker:2".into();
     let mut templates = Templates::new();
     let groups_with = |template| {
-        let spec = GroupWish {
+        let spec = DesiredGroup {
             target: TARGET,
             maximum: None,
             template,
@@ -37,7 +37,7 @@ pub async fn new_template(env: &mut TestEnv) {
     fleet_config.other_groups.roll.at_once = 2;
     let builder = fleet_builder(&fleet, fleet_config)
         .templates(templates)
-        .wish(first);
+        .desired_groups(first);
     let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
     engine.wait_for_target(TIMEOUT).await;
     // The watch that counts the pods may lag.

@@ -48,7 +48,7 @@ pub fn describe(fleet: Option<&str>) -> Option<String> {
 fn executor_ids(state_dir: &Path, fleet: &str) -> Option<Vec<String>> {
     let result = runtime()
         .ok()?
-        .block_on(ProcessCluster::look(state_dir, fleet));
+        .block_on(ProcessCluster::inspect(state_dir, fleet));
     let (listing, lease) = result.ok()?;
     if lease.as_ref().and_then(shell::keeper_of).is_some() {
         return None;

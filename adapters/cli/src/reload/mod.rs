@@ -168,7 +168,7 @@ impl Reloader {
             return self.apply(fleet, snapshot.version.map(|new| Version::clone(&new)));
         }
         let is_new = snapshot.unchanged_for >= DEBOUNCE && self.announced != snapshot.change;
-        let message = reason.filter(|_| is_new && fleet.shutdown_asked().is_none());
+        let message = reason.filter(|_| is_new && fleet.requested_shutdown().is_none());
         if message.is_some() {
             self.announced = snapshot.change;
         }
@@ -198,8 +198,10 @@ impl Reloader {
                 {
                     current
                 }
-                Some(edited) if new.has_target(group) && edited.wish.target != old.wish.target => {
-                    let excess = current.saturating_sub(edited.wish.target);
+                Some(edited)
+                    if new.has_target(group) && edited.desired().target != old.desired().target =>
+                {
+                    let excess = current.saturating_sub(edited.desired().target);
                     // Ready executors are only removed when the engine releases them.
                     match engine == EngineMode::Registering && group_config.shrink == Shrink::Asked
                     {
@@ -271,7 +273,7 @@ impl Reloader {
         if let Err(reason) = self.check_compatible(&new.file, &immutable) {
             return unchanged(&format!("{path}: {reason}"));
         }
-        if fleet.shutdown_asked().is_some() {
+        if fleet.requested_shutdown().is_some() {
             return Edit::default();
         }
         let run_for = self.overrides.run_for.or(new.file.run_for);
@@ -363,7 +365,7 @@ impl Reloader {
     /// stopped fleet are ignored, because the run loop reports that.
     fn send_changes(&self, fleet: &Handle, new: &Version) -> Vec<(Group, AddError)> {
         let (before, now) = (&self.last.file, &new.file);
-        fleet.set_usual_shutdown(now.shutdown);
+        fleet.set_default_shutdown(now.shutdown);
         let main = &new.keys.config.main_container;
         if self.last.keys.config.main_container != *main {
             fleet.set_main_container(main.clone());
@@ -414,7 +416,7 @@ impl Reloader {
                 "namespace",
                 !overrides.namespace && initial.namespace != now.namespace,
             ),
-            ("simulation", initial.weather != now.weather),
+            ("simulation", initial.fault_profile() != now.fault_profile()),
             ("config.engine", old.engine != new.engine),
             ("config.protect_busy", old.protect_busy != new.protect_busy),
             (
@@ -454,7 +456,7 @@ mod tests {
         Event, Fleet, PodTemplate, Running,
         core::output::Notice,
         fake::{FakeCluster, World, WorldConfig},
-        port::{Cluster, ListWish},
+        port::{Cluster, ListParams},
     };
     use std::sync::Arc;
 
@@ -472,8 +474,8 @@ mod tests {
         let cluster = FakeCluster::new(World::new(WorldConfig::default()), &first.file.fleet);
         let fleet = Fleet::builder(first.file.fleet.clone())
             .config(first.file.config.clone())
-            .usual_shutdown(first.file.shutdown)
-            .wish(first.file.wishes())
+            .default_shutdown(first.file.shutdown)
+            .desired_groups(first.file.desired_groups())
             .templates(first.file.templates())
             .start(Arc::new(cluster.clone()));
         let overrides = Overrides {
@@ -521,7 +523,7 @@ mod tests {
         reloader.apply(fleet, Ok(Version::from_text(&text)));
         tokio::time::sleep(Duration::from_secs(900)).await;
         let listing = cluster
-            .list(ListWish::default())
+            .list(ListParams::default())
             .await
             .expect("list succeeds");
         let expected = hash(&text.replace("image: i", "image: j"));
@@ -574,7 +576,7 @@ mod tests {
             "{edit:?}"
         );
         assert_eq!(edit.shutdown, Some((Shutdown::Leave, None)));
-        assert_eq!(fleet.usual_shutdown(), Some(Shutdown::Leave));
+        assert_eq!(fleet.default_shutdown(), Some(Shutdown::Leave));
         let edit = reloader.apply(fleet, Ok(Version::from_text(&text.replace("1m", "2m"))));
         assert_eq!(
             edit.shutdown,

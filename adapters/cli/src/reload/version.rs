@@ -125,14 +125,17 @@ impl Version {
 
     /// Returns the target that the file sets for the group, if any.
     pub fn target(&self, group: &str) -> Option<u64> {
-        let target = self.file.groups.get(group)?.wish.target;
+        let target = self.file.groups.get(group)?.desired().target;
         self.has_target(group).then_some(target)
     }
 
     /// Returns the spec of a group. If the file sets no target, the spec leaves the current one
     /// unchanged.
     pub fn spec(&self, group: &str) -> Option<GroupSpec> {
-        let (spec, desired) = (self.file.spec(group)?, &self.file.groups.get(group)?.wish);
+        let (spec, desired) = (
+            self.file.spec(group)?,
+            self.file.groups.get(group)?.desired(),
+        );
         Some(match self.has_target(group) {
             true => spec.target(desired.target),
             false => spec,

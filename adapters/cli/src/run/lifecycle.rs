@@ -12,10 +12,7 @@ use crate::{
     },
     show::{RunInfo, RunView},
 };
-use evenkeel::{
-    core::{ExecutorId, Span, Status, input::Shutdown, output::Notice},
-    shell::Trouble,
-};
+use evenkeel::core::{ExecutorId, Span, Status, input::Shutdown, output::Notice};
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 use tokio::{
     sync::mpsc::UnboundedReceiver,
@@ -244,15 +241,13 @@ impl Run<'_> {
             Event::Notice(Notice::Lost { executor, .. }) => {
                 self.draining.remove(executor);
             }
-            Event::Trouble(Trouble {
-                of: Some(operation),
-                over: resolved,
-                ..
-            }) => {
-                match resolved {
-                    true => self.failing_operations.remove(operation),
-                    false => self.failing_operations.insert(operation),
-                };
+            Event::Trouble(warning) => {
+                if let Some(operation) = warning.operation() {
+                    match warning.is_resolved() {
+                        true => self.failing_operations.remove(operation),
+                        false => self.failing_operations.insert(operation),
+                    };
+                }
             }
             _ => {}
         }
@@ -758,8 +753,11 @@ mod tests {
                 run_for: Some(Span::seconds(1)),
                 ..default_options()
             };
-            let mut warning = Trouble::from("no answer".to_owned());
-            warning.of = Some("keeping the lease");
+            let mut warning = evenkeel::shell::Warning::from("no answer".to_owned());
+            #[allow(deprecated, reason = "only the library can construct a diagnostic")]
+            {
+                warning.of = Some("keeping the lease");
+            }
             let mut script = Script::new([(0, Update::Event(Event::Trouble(warning)))]);
             (script.hangs, script.sync_state) = (true, sync_state);
             let (exit, _, took) = play(&options, &mut script).await;

@@ -43,8 +43,8 @@ use evenkeel::{
     core::{config::EngineMode, input::Failure},
     fake::{FakeCluster, World, WorldConfig},
     file::{ClusterKind, ConfigKeys, FleetFile},
-    kube::{self, ConnectError, KubeCluster, Pace, Reporter},
-    port::{Cluster, LeaseError, LeaseRequest, ListWish},
+    kube::{self, ConnectError, EventIntervals, KubeCluster, Reporter},
+    port::{Cluster, LeaseError, LeaseRequest, ListParams},
     process::ProcessCluster,
     shell::{self, Sink},
 };
@@ -190,12 +190,12 @@ async fn run_dry(args: &RunArgs, version: &Version) -> Result<Exit, CliError> {
     let (location, listing, lease) = match file.cluster {
         ClusterKind::Fake => {
             let fake = FakeCluster::new(World::new(WorldConfig::default()), &file.fleet);
-            let listing = fake.list(ListWish::default()).await;
+            let listing = fake.list(ListParams::default()).await;
             ("a new fake cluster".to_owned(), listing, Ok(None))
         }
         ClusterKind::Process => {
             let state = state_dir(args, file)?;
-            let result = ProcessCluster::look(&state, &file.fleet).await;
+            let result = ProcessCluster::inspect(&state, &file.fleet).await;
             let (listing, lease) = result
                 .map(|(listing, lease)| (Ok(listing), lease))
                 .unwrap_or_else(|reason| (Err(reason), None));
@@ -213,7 +213,7 @@ async fn run_dry(args: &RunArgs, version: &Version) -> Result<Exit, CliError> {
                 )
                 .await?
             };
-            let request = ListWish {
+            let request = ListParams {
                 all: false,
                 claims: file.config.uses_claims(),
             };
@@ -246,7 +246,7 @@ async fn run_dry(args: &RunArgs, version: &Version) -> Result<Exit, CliError> {
         for (group, target) in shell::kept_targets(lease, |group| version.target(group)) {
             file.groups
                 .entry(group)
-                .and_modify(|group| group.wish.target = target);
+                .and_modify(|group| group.desired_mut().target = target);
         }
     }
     let current = CurrentState {
@@ -295,7 +295,7 @@ async fn run_file(
     let keys = version.keys.config.clone();
     apply_seed(args, &mut file);
     let backend = match file.cluster {
-        ClusterKind::Fake => fake_backend(&mut file),
+        ClusterKind::Fake => fake_backend(&file),
         ClusterKind::Kube => {
             let waiting_for = Cell::new(Some(DEFAULT_WAIT_SUBJECT));
             let connecting = await_cluster(
@@ -331,7 +331,11 @@ async fn run_file(
             fleet: file.fleet.to_string(),
             cluster: backend.name,
             groups: file.groups.len(),
-            desired: file.groups.values().map(|group| group.wish.target).sum(),
+            desired: file
+                .groups
+                .values()
+                .map(|group| group.desired().target)
+                .sum(),
             url: listener.as_ref().and_then(serve::ApiListener::url),
         },
         run_for: args.run_for.or(file.run_for),
@@ -351,10 +355,10 @@ async fn run_file(
         print::info(&format!("{problem} ({reason}){hint}"));
     }
     let mut builder = Fleet::builder(file.fleet.clone())
-        .usual_shutdown(file.shutdown)
+        .default_shutdown(file.shutdown)
         .keep_targets(executors_outlive_run && args.saves_targets())
         .reset_targets(args.reset_targets)
-        .wish(file.wishes())
+        .desired_groups(file.desired_groups())
         .templates(file.templates());
     for group in file
         .groups
@@ -385,7 +389,7 @@ async fn run_file(
         .config(file.config)
         .owner(backend.owner.clone())
         .lease(file.lease)
-        .effects(true)
+        .emit_actions(true)
         .recorder(recorder)
         .record_in_memory(record_bytes)
         .start(backend.cluster)
@@ -393,10 +397,14 @@ async fn run_file(
     let server =
         listener.map(|listener| listener.serve(running.handle.clone(), backend.kube.clone()));
     let (server, access) = server.transpose()?.unzip();
-    let reporter = backend
-        .kube
-        .filter(|_| keys.events)
-        .map(|kube| Reporter::start(kube, backend.owner, &running.handle, Pace::default()));
+    let reporter = backend.kube.filter(|_| keys.events).map(|kube| {
+        Reporter::start(
+            kube,
+            backend.owner,
+            &running.handle,
+            EventIntervals::default(),
+        )
+    });
     let (mut view, reads_keys) = choose_view(args.format, &options.info, level, &running.handle);
     if reads_keys {
         stop::on_keys(stop.clone());
@@ -420,17 +428,15 @@ async fn run_file(
 fn apply_seed(args: &RunArgs, file: &mut FleetFile) {
     if let Some(seed) = args.seed {
         file.config.seed = seed;
-        file.weather.get_or_insert_default().seed = seed;
+        file.fault_profile_mut().get_or_insert_default().seed = seed;
     } else if file.cluster == ClusterKind::Kube {
         file.config.seed = RandomState::new().hash_one(std::process::id());
     }
 }
 
-fn fake_backend(file: &mut FleetFile) -> Backend {
-    let config = WorldConfig {
-        weather: file.weather.take().unwrap_or_default(),
-        ..WorldConfig::default()
-    };
+fn fake_backend(file: &FleetFile) -> Backend {
+    let config = WorldConfig::default()
+        .with_fault_profile(file.fault_profile().cloned().unwrap_or_default());
     let cluster = FakeCluster::new(World::new(config), &file.fleet);
     Backend::new(cluster, "the fake cluster".to_owned())
 }
@@ -515,7 +521,7 @@ async fn connect(
     });
     // Without strict validation, the server accepts fields that it does not support.
     let templates = templates.filter(|_| keys.strict_fields);
-    for warning in kube::lacks(&version, &file.config, templates) {
+    for warning in kube::missing_features(&version, &file.config, templates) {
         print::warning(&warning);
     }
     Ok((cluster, version))

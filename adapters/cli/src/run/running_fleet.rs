@@ -132,7 +132,7 @@ impl RunningFleet {
 
     fn publish(&self, event: Event) -> Update {
         if let Some(server) = &self.server {
-            server.tell(&event);
+            server.publish(&event);
         }
         Update::Event(event)
     }
@@ -155,13 +155,13 @@ impl FleetControl for RunningFleet {
                 event = self.running.events.recv(), if self.open.0 => match event {
                     Some(event) => {
                         if let Some(reporter) = &self.reporter {
-                            reporter.tell(&event);
+                            reporter.observe(&event);
                         }
                         return self.publish(event);
                     }
                     None => self.open.0 = false,
                 },
-                Some(reason) = async { self.reporter.as_mut()?.trouble().await } => {
+                Some(reason) = async { self.reporter.as_mut()?.next_warning().await } => {
                     return self.publish(Event::Trouble(reason.into()));
                 }
                 Some(observation) = self.reloader.next() => match observation {
@@ -207,7 +207,7 @@ impl FleetControl for RunningFleet {
     }
 
     fn requested_shutdown(&self) -> Option<Shutdown> {
-        self.running.handle.shutdown_asked()
+        self.running.handle.requested_shutdown()
     }
 
     fn has_idled_out(&self) -> bool {

@@ -76,7 +76,7 @@ impl<W: Write + Send> RunView for Json<W> {
             Event::Notice(notice) => {
                 let notice = match &self.fleet {
                     Some(fleet) => {
-                        to_json::numbered_notice(notice, |executor| fleet.number_to_tell(executor))
+                        to_json::numbered_notice(notice, |executor| fleet.display_number(executor))
                     }
                     None => to_json::notice(notice),
                 };

@@ -9,7 +9,7 @@ use evenkeel::{
     core::{ExecutorId, Group, types::ID_PART_MAX},
     file::{FleetFile, GroupFile},
     kube::{ConnectError, KubeCluster, KubeOptions},
-    template::{ClaimMount, Place, PodTemplate},
+    template::{ClaimMount, PodContext, PodTemplate},
 };
 use std::{
     collections::BTreeMap,
@@ -99,7 +99,7 @@ async fn check_groups(
     let permits = Arc::new(Semaphore::new(MAX_CONCURRENT));
     for (name, group) in file.groups {
         let (cluster, permits, sender) = (cluster.clone(), permits.clone(), sender.clone());
-        let placement = Place {
+        let placement = PodContext {
             fleet: file.fleet.clone(),
             group: name.clone(),
             owner: None,
@@ -124,7 +124,7 @@ async fn check_groups(
 async fn check_group(
     cluster: &KubeCluster,
     group: &GroupFile,
-    placement: &Place,
+    placement: &PodContext,
     claim: Option<String>,
 ) -> Result<Vec<String>, ConnectError> {
     let mut warnings = check_template(cluster, &group.template, placement).await?;
@@ -171,7 +171,7 @@ async fn check_claim(cluster: &KubeCluster, manifest: String) -> Result<Vec<Stri
 async fn check_template(
     cluster: &KubeCluster,
     template: &PodTemplate,
-    placement: &Place,
+    placement: &PodContext,
 ) -> Result<Vec<String>, ConnectError> {
     // An ID that no real executor has. All groups use it, so that their warnings are identical and
     // can be merged.

@@ -5,7 +5,7 @@ use crate::{args::Format, exit::Exit, messages, print};
 use evenkeel::{
     core::{
         Controller, ExecutorId, Group, Input, Output, Span, Time,
-        input::{DesiredChange, Failure, LeaseNews, Listing, Memory},
+        input::{Checkpoint, DesiredChange, Failure, LeaseResult, Listing},
         output::Why,
         plan::Unmet,
     },
@@ -153,7 +153,11 @@ fn format_group(group: &Group, preview: &GroupPreview) -> String {
 
 /// Starts a controller on the given pod list and the previous controller's saved state, and
 /// collects its decisions.
-fn predict(file: &FleetFile, listing: Listing, memory: Memory) -> BTreeMap<Group, GroupPreview> {
+fn predict(
+    file: &FleetFile,
+    listing: Listing,
+    memory: Checkpoint,
+) -> BTreeMap<Group, GroupPreview> {
     let id = |text: &str| text.parse::<ExecutorId>().ok();
     let templates: BTreeMap<ExecutorId, Option<u64>> = listing
         .pods
@@ -169,11 +173,11 @@ fn predict(file: &FleetFile, listing: Listing, memory: Memory) -> BTreeMap<Group
     let mut controller = Controller::new(config, file.fleet.clone());
     let now = Time(0);
     let change = DesiredChange {
-        whole: Some(file.wishes()),
+        whole: Some(file.desired_groups()),
         ..DesiredChange::default()
     };
     controller.handle(now, Input::Desired(change));
-    let held = LeaseNews::Held {
+    let held = LeaseResult::Held {
         incarnation: newest.unwrap_or(0).saturating_add(1),
         until: Time::NEVER,
         memory,
@@ -204,7 +208,7 @@ fn predict(file: &FleetFile, listing: Listing, memory: Memory) -> BTreeMap<Group
         // its main template.
         let keeps_fallbacks = !group_config.replace_fallbacks || on_fallbacks.contains(group);
         let is_replaced = |hash: u64| {
-            let is_main = group_file.is_some_and(|group| group.wish.template == hash);
+            let is_main = group_file.is_some_and(|group| group.desired().template == hash);
             let mut fallbacks = group_config.fallbacks.iter();
             !is_main
                 && match fallbacks.any(|fallback| fallback.template == hash) {
@@ -226,7 +230,7 @@ fn predict(file: &FleetFile, listing: Listing, memory: Memory) -> BTreeMap<Group
             None => preview.keep += 1,
         }
     }
-    for (group, spec) in file.wishes() {
+    for (group, spec) in file.desired_groups() {
         let preview = previews.entry(group.clone()).or_default();
         preview.desired = spec.target;
         let existing = preview.keep + preview.replace;
@@ -272,7 +276,7 @@ mod tests {
     use evenkeel::{
         core::{
             Revision,
-            input::{BackoffMemory, PodView},
+            input::{BackoffCheckpoint, PodView},
         },
         file,
     };
@@ -292,7 +296,7 @@ mod tests {
         let text =
             "fleet: f\ngroups: {a: {target: 1, image: i, fallbacks: [{resources: {cpu: 2}}]}}\n";
         let file = file::parse(text, "f").expect("valid file");
-        let is_main = file.groups["a"].wish.template;
+        let is_main = file.groups["a"].desired().template;
         let fallback = file.config.group("a").fallbacks[0].template;
         for (template, replace) in [
             (Some(is_main), 0),
@@ -305,7 +309,7 @@ mod tests {
                 "revision": 1, "age_ms": 60000, "phase": "Running", "node": "n", "ready": true, "sidecar_failed": false,
             });
             let pod = serde_json::from_value(pod).expect("valid pod");
-            let preview = &predict(&file, listing(vec![pod]), Memory::default())["a"];
+            let preview = &predict(&file, listing(vec![pod]), Checkpoint::default())["a"];
             assert_eq!((preview.keep, preview.replace), (1 - replace, replace));
             assert_eq!(preview.create, 0);
         }
@@ -332,20 +336,20 @@ mod tests {
         let text = "fleet: f\nconfig: {max_idle: 30m}\ngroups: {a: {target: 3, image: i}}\n";
         let file = file::parse(text, "f").expect("valid file");
         let listing = || listing(Vec::new());
-        let halted = Memory {
+        let halted = Checkpoint {
             halted: true,
-            ..Memory::default()
+            ..Checkpoint::default()
         };
-        let backs_off = Memory {
-            backoffs: BTreeMap::from([("a".into(), BackoffMemory::default())]),
-            ..Memory::default()
+        let backs_off = Checkpoint {
+            backoffs: BTreeMap::from([("a".into(), BackoffCheckpoint::default())]),
+            ..Checkpoint::default()
         };
-        let suspended = |target| Memory {
+        let suspended = |target| Checkpoint {
             asleep: Some(BTreeMap::from([("a".into(), target)])),
-            ..Memory::default()
+            ..Checkpoint::default()
         };
         for (memory, held_back) in [
-            (Memory::default(), None),
+            (Checkpoint::default(), None),
             (halted, Some("halted")),
             (backs_off, Some("backing_off")),
             (suspended(3), Some("suspended")),

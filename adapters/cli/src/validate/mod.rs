@@ -34,7 +34,7 @@ pub fn print_warnings(file: &FleetFile) {
     }
     if file.cluster == ClusterKind::Process {
         for (name, group) in &file.groups {
-            if let Some(reason) = ProcessCluster::lacks(&group.template) {
+            if let Some(reason) = ProcessCluster::start_problem(&group.template) {
                 print::warning(&format!(
                     "group {name} cannot start on this machine: {reason}"
                 ));
@@ -72,7 +72,11 @@ fn cluster_name(cluster: ClusterKind) -> &'static str {
 
 /// Summarizes a valid file in one line.
 fn summarize(file: &FleetFile) -> String {
-    let desired = file.groups.values().map(|group| group.wish.target).sum();
+    let desired = file
+        .groups
+        .values()
+        .map(|group| group.desired().target)
+        .sum();
     let groups = pluralize(file.groups.len() as u64, "group");
     let (fleet, cluster) = (&file.fleet, cluster_name(file.cluster));
     let desired = executors(desired);

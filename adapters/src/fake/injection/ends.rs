@@ -43,7 +43,7 @@ impl World {
             }
             return match example.disruption {
                 Some((reason, message)) => self.disrupt_with(name, reason, message),
-                None => self.delete_as_stranger(name).map(drop),
+                None => self.delete_as_other_client(name).map(drop),
             };
         }
         let never_ran = example.ran == Some(false);

@@ -1,6 +1,6 @@
 //! Faults that keep kubelets from starting pods: bad images and missing configuration.
 
-use super::super::{overrides::StartTrouble, timers::PodStep, world::World};
+use super::super::{overrides::StartFault, timers::PodStep, world::World};
 use crate::api::pod::Pod;
 use evenkeel_core::{Name, Span};
 use std::sync::Arc;
@@ -12,7 +12,7 @@ impl World {
     /// Applies `fault` to every pod that a kubelet sets up from now on. With `None`, later pods
     /// start normally. A pod that is already affected stays so until the fault runs out or
     /// [`heal_starts`](Self::heal_starts) is called.
-    pub fn set_start_trouble(&mut self, fault: Option<StartTrouble>) {
+    pub fn set_start_fault(&mut self, fault: Option<StartFault>) {
         self.overrides.start_fault = fault;
         self.overrides.start_fault_generation += 1;
     }
@@ -39,7 +39,7 @@ impl World {
         };
         runtime.start_fault_generation = generation;
         match fault {
-            StartTrouble::ImagePull { tries } => {
+            StartFault::ImagePull { tries } => {
                 runtime.failing_pulls =
                     tries.map(|tries| tries.saturating_add(runtime.pulls.into()));
             }
@@ -48,10 +48,10 @@ impl World {
     }
 
     /// Reports that the containers could not be created, and plans a retry.
-    pub(in crate::fake) fn report_create_error(&mut self, pod: &Arc<Pod>, fault: StartTrouble) {
+    pub(in crate::fake) fn report_create_error(&mut self, pod: &Arc<Pod>, fault: StartFault) {
         self.plan_pod_step(CREATE_RETRY, pod, PodStep::Prepare);
         let (reason, message) = match fault {
-            StartTrouble::ImageName => (
+            StartFault::ImageName => (
                 "InvalidImageName",
                 "Failed to apply default image tag IMAGE: couldn't parse image name IMAGE: invalid reference format",
             ),

@@ -21,7 +21,7 @@ use evenkeel_core::Name;
 impl World {
     /// Clears all injected scheduler and kubelet faults: nodes are uncordoned and come back, held
     /// pods are scheduled, images can be pulled, pods become ready, and start and stop times follow
-    /// the `Weather` again. Faults of the API server, admission settings and changes by other
+    /// the `FaultProfile` again. Faults of the API server, admission settings and changes by other
     /// clients are not undone.
     pub fn heal(&mut self) {
         let overrides = &mut self.overrides;
@@ -29,7 +29,7 @@ impl World {
         overrides.slowness = 0;
         overrides.replaces_labels = false;
         overrides.stopping = Stopping::Usual;
-        self.set_start_trouble(None);
+        self.set_start_fault(None);
         self.heal_starts();
         self.set_never_ready(false);
         self.make_all_ready();

@@ -13,7 +13,7 @@ const OTHER_CLIENT: &str = "stranger";
 )]
 impl World {
     /// Creates a pod from a JSON manifest, as another client.
-    pub fn create_as_stranger(&mut self, manifest: &str) -> Answer<Arc<Pod>> {
+    pub fn create_as_other_client(&mut self, manifest: &str) -> Answer<Arc<Pod>> {
         self.api(OTHER_CLIENT).create(manifest)
     }
 
@@ -24,11 +24,11 @@ impl World {
             "metadata": {"name": name, "labels": labels},
             "spec": {"containers": [{"name": "main", "image": "registry.example/stranger:1"}]},
         });
-        self.create_as_stranger(&manifest.to_string())
+        self.create_as_other_client(&manifest.to_string())
     }
 
     /// Deletes a pod with its own grace period, as another client.
-    pub fn delete_as_stranger(&mut self, name: &str) -> Answer<Arc<Pod>> {
+    pub fn delete_as_other_client(&mut self, name: &str) -> Answer<Arc<Pod>> {
         self.api(OTHER_CLIENT)
             .delete(name, &DeleteOptions::default())
     }

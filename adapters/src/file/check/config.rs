@@ -10,7 +10,7 @@ use super::{
 use crate::defaults;
 use evenkeel_core::{
     Span,
-    config::{EngineMode, Failing, TooMany},
+    config::{EngineMode, FailureConfig, FailurePolicy},
 };
 
 /// Checks the keys of `config` against each other. A contradiction is an error. A key that is set
@@ -212,9 +212,9 @@ fn check_failure_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     );
     let (first, max) = (keys.backoff_first.0, keys.backoff_max.0);
     check_not_greater("backoff_first", first, "backoff_max", max, "", diagnostics);
-    let Failing { backoff_after, .. } = defaults::config().failing;
+    let FailureConfig { backoff_after, .. } = defaults::config().failing;
     if let Some(max) = keys.max_failures
-        && keys.on_max_failures == TooMany::Halt
+        && keys.on_max_failures == FailurePolicy::Halt
         && u64::from(keys.backoff_after) > max.saturating_add(1)
         && keys.backoff_after != backoff_after
     {

@@ -6,7 +6,7 @@ use super::{
 };
 use evenkeel_core::{
     Span,
-    config::{EngineMode, TooMany},
+    config::{EngineMode, FailurePolicy},
     input::Shutdown,
 };
 
@@ -94,7 +94,7 @@ fn check_top_level(keys: &FleetKeys, diagnostics: &mut Diagnostics) {
     let fleet_config = &keys.config;
     if let Some(max) = fleet_config.max_failures
         && fleet_config.failure_window.0.is_none()
-        && fleet_config.on_max_failures == TooMany::Halt
+        && fleet_config.on_max_failures == FailurePolicy::Halt
         && keys.run_for.is_none()
     {
         diagnostics.warn(

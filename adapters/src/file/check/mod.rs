@@ -201,7 +201,7 @@ fn check_cluster_keys(keys: &FleetKeys, cluster: ClusterKind, diagnostics: &mut 
              garbage-collected with the driver's pod; use owner: none or shutdown: delete",
         );
     }
-    if cluster != ClusterKind::Fake && keys.weather.is_some() {
+    if cluster != ClusterKind::Fake && keys.fault_profile().is_some() {
         diagnostics.warn(root("simulation"), "has no effect without cluster: fake");
     }
 }

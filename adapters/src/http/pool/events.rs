@@ -183,7 +183,7 @@ impl HireEvents {
         else {
             return Some(line);
         };
-        let shutdown = self.api.handle.shutdown_asked();
+        let shutdown = self.api.handle.requested_shutdown();
         let by_shutdown = matches!(cause, Cause::Killed | Cause::Released)
             && shutdown.is_some_and(|mode| mode != Shutdown::Leave);
         let explanation = reason.map(messages::end_reason);

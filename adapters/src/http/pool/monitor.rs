@@ -76,7 +76,7 @@ pub(super) fn fleet_view(handle: &Handle, is_leader: bool) -> FleetView {
         (group, view)
     });
     FleetView {
-        may_scale: is_leader && handle.shutdown_asked().is_none(),
+        may_scale: is_leader && handle.requested_shutdown().is_none(),
         groups: groups.collect(),
     }
 }

@@ -7,7 +7,7 @@
 
 use crate::{
     Handle,
-    port::{LogError, LogText, LogWish},
+    port::{LogError, LogParams, LogText},
     shell::PodRetention,
 };
 use evenkeel_core::ExecutorId;
@@ -81,7 +81,7 @@ pub(super) enum Piece {
 
 /// Opens an executor's log.
 pub(super) type OpenLog =
-    Box<dyn Fn(LogWish) -> BoxFuture<'static, Result<LogText, LogError>> + Send + Sync>;
+    Box<dyn Fn(LogParams) -> BoxFuture<'static, Result<LogText, LogError>> + Send + Sync>;
 
 /// One opened log.
 struct Pass {
@@ -177,7 +177,7 @@ impl OutputReader {
     /// Opens the log. Like the other steps, returns the reason for a gap if there is one.
     async fn begin_pass(&mut self) -> Option<String> {
         let is_final = futures::poll!(self.ended.clone()).is_ready();
-        let options = LogWish {
+        let options = LogParams {
             follow: !is_final,
             tail: self.starts_at_end.then_some(0),
         };

@@ -2,10 +2,10 @@
 
 use super::{SharedConnection, Term, fleet_lease::FleetLease};
 use crate::{
-    api::{pod::OwnerReference, waits::Waits},
+    api::{pod::OwnerReference, waits::PendingReason},
     kube::KubeCluster,
     port::{
-        Cluster, Lease, LeaseError, LeaseRequest, ListWish, LogError, LogText, LogWish, Request,
+        Cluster, Lease, LeaseError, LeaseRequest, ListParams, LogError, LogParams, LogText, Request,
     },
 };
 use async_trait::async_trait;
@@ -74,11 +74,15 @@ impl Cluster for SharedCluster {
         self.direct.place()
     }
 
-    async fn list(&self, options: ListWish) -> Result<Listing, Failure> {
+    async fn list(&self, options: ListParams) -> Result<Listing, Failure> {
         self.list_within(options, Duration::MAX).await
     }
 
-    async fn list_within(&self, options: ListWish, timeout: Duration) -> Result<Listing, Failure> {
+    async fn list_within(
+        &self,
+        options: ListParams,
+        timeout: Duration,
+    ) -> Result<Listing, Failure> {
         // A list must be fresh (SEE-5), so it is never served from the shared watch.
         let _permit = self.shared.lists.acquire().await;
         self.direct.list_within(options, timeout).await
@@ -141,16 +145,21 @@ impl Cluster for SharedCluster {
         }
     }
 
-    fn waits_for(&self, pod: &str) -> Option<Waits> {
+    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
         self.direct.waits_for(pod)
     }
 
-    async fn told_of(&self, pod: &str) -> Result<Option<Waits>, Failure> {
+    #[allow(deprecated, reason = "forwards the old method")]
+    async fn told_of(&self, pod: &str) -> Result<Option<PendingReason>, Failure> {
         let _permit = self.shared.event_reads.acquire().await;
         self.direct.told_of(pod).await
     }
 
-    async fn reason_from_events(&self, pod: &str, uid: &Uid) -> Result<Option<Waits>, Failure> {
+    async fn reason_from_events(
+        &self,
+        pod: &str,
+        uid: &Uid,
+    ) -> Result<Option<PendingReason>, Failure> {
         let _permit = self.shared.event_reads.acquire().await;
         self.direct.reason_from_events(pod, uid).await
     }
@@ -159,7 +168,7 @@ impl Cluster for SharedCluster {
         self.direct.zone_of(node)
     }
 
-    async fn log(&self, pod: &str, options: LogWish) -> Result<LogText, LogError> {
+    async fn log(&self, pod: &str, options: LogParams) -> Result<LogText, LogError> {
         self.direct.log(pod, options).await
     }
 

@@ -11,7 +11,7 @@ use crate::{lock::lock, merge::merge, template::Template};
 use evenkeel_core::{
     Config, Group, Span,
     config::GroupConfig,
-    input::{DesiredChange, GroupWish},
+    input::{DesiredChange, DesiredGroup},
 };
 
 /// Returns `after` if it differs from `before`, otherwise `current`.
@@ -73,7 +73,7 @@ impl Handle {
 fn merge_spec(
     desired: &DesiredState,
     group: &Group,
-    desired_group: &GroupWish,
+    desired_group: &DesiredGroup,
     before: &GroupSpec,
     after: GroupSpec,
 ) -> GroupSpec {

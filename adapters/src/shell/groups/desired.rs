@@ -9,7 +9,7 @@ use crate::template::{
 use evenkeel_core::{
     ExecutorId, Group, Span,
     config::{Fallback, GroupConfig},
-    input::{DesiredChange, GroupWish, Shutdown},
+    input::{DesiredChange, DesiredGroup, Shutdown},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -18,7 +18,7 @@ use std::{
 
 pub(in crate::shell) struct DesiredState {
     /// The latest target and template of each group.
-    pub groups: BTreeMap<Group, GroupWish>,
+    pub groups: BTreeMap<Group, DesiredGroup>,
     /// The latest templates and config used to create executors. The fleet's task clones the `Arc`
     /// while it builds a request, so that template functions run without the lock held.
     pub requests: Arc<RequestMaker>,

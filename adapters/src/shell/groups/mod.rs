@@ -15,7 +15,7 @@ use crate::{lock::lock, template::Template};
 use evenkeel_core::{
     ExecutorId, Group, Span,
     config::GroupConfig,
-    input::{DesiredChange, GroupWish},
+    input::{DesiredChange, DesiredGroup},
     types::ID_PART_MAX,
 };
 
@@ -130,7 +130,7 @@ impl Handle {
             .map(|desired_group| desired_group.target);
         let target = spec.target.or(current_target).unwrap_or(0);
         self.set_group_config(desired, &group, spec.config, spec.claim_path)?;
-        let desired_group = GroupWish {
+        let desired_group = DesiredGroup {
             target,
             maximum: spec.maximum,
             template: desired.add_template(&group, spec.template),

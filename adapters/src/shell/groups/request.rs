@@ -4,7 +4,9 @@
 use crate::{
     api::pod::OwnerReference,
     port::Request,
-    template::{CLAIM_PATH, ClaimMount, Extras, Place, PodTemplate, Templates, claim_manifest},
+    template::{
+        CLAIM_PATH, ClaimMount, Extras, PodContext, PodTemplate, Templates, claim_manifest,
+    },
 };
 use evenkeel_core::{Config, Controller, ExecutorId, Group, Name, input::Refusal, output::Action};
 use std::{
@@ -188,8 +190,8 @@ impl RequestMaker {
         }
     }
 
-    fn pod_context(&self, group: &Group, claim: Option<ClaimMount>) -> Place {
-        Place {
+    fn pod_context(&self, group: &Group, claim: Option<ClaimMount>) -> PodContext {
+        PodContext {
             fleet: self.fleet.clone(),
             group: group.clone(),
             owner: self.owner.clone(),

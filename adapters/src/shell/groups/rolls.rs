@@ -9,7 +9,7 @@ use crate::{port::Lease, template::Template};
 use evenkeel_core::{
     Group,
     config::GroupConfig,
-    input::{DesiredChange, GroupWish, Listing},
+    input::{DesiredChange, DesiredGroup, Listing},
 };
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -81,14 +81,23 @@ impl Rolls {
         let at = Timestamp::now();
         let marker = at.to_string();
         let templates = templates.into_iter();
-        let templates = templates.map(|original| (original.hash(), original.anew(&marker).hash()));
+        let templates = templates.map(|original| {
+            (
+                original.hash(),
+                original.with_rollout_marker(&marker).hash(),
+            )
+        });
         let templates = templates.collect();
         self.0.insert(group, Roll { at, templates });
     }
 
     /// Merges newer rollouts started by another controller, ignoring groups that are not in
     /// `groups`. Returns the updated groups.
-    pub fn merge_newer(&mut self, others: Self, groups: &BTreeMap<Group, GroupWish>) -> Vec<Group> {
+    pub fn merge_newer(
+        &mut self,
+        others: Self,
+        groups: &BTreeMap<Group, DesiredGroup>,
+    ) -> Vec<Group> {
         let mut updated = Vec::new();
         for (group, roll) in others.0 {
             let known = self.0.get(&group);
@@ -101,7 +110,7 @@ impl Rolls {
     }
 
     /// Drops the rollouts of groups that are no longer in the desired state.
-    pub fn retain_groups(&mut self, groups: &BTreeMap<Group, GroupWish>) {
+    pub fn retain_groups(&mut self, groups: &BTreeMap<Group, DesiredGroup>) {
         self.0.retain(|group, _| groups.contains_key(group));
     }
 
@@ -110,7 +119,7 @@ impl Rolls {
     pub fn rolled_template(&self, group: &Group, original: Template) -> Template {
         match self.0.get(group) {
             Some(roll) if roll.templates.contains_key(&original.hash()) => {
-                original.anew(&roll.at.to_string())
+                original.with_rollout_marker(&roll.at.to_string())
             }
             _ => original,
         }

@@ -13,7 +13,7 @@ use crate::{
 };
 use evenkeel_core::{
     Group,
-    input::{DesiredChange, GroupWish, Shutdown},
+    input::{DesiredChange, DesiredGroup, Shutdown},
 };
 use jiff::{SignedDuration, Timestamp};
 use std::{collections::BTreeMap, time::Duration};
@@ -62,7 +62,7 @@ impl TargetOrigins {
     }
 
     /// Drops the origins of groups that are neither configured nor in the desired state.
-    pub fn retain_groups(&mut self, groups: &BTreeMap<Group, GroupWish>) {
+    pub fn retain_groups(&mut self, groups: &BTreeMap<Group, DesiredGroup>) {
         self.groups
             .retain(|group, origin| origin.configured.is_some() || groups.contains_key(group));
     }

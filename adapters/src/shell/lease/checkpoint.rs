@@ -1,8 +1,8 @@
-//! The checkpoint ([`Memory`]) that one controller passes to the next through an annotation on the
+//! The [`Checkpoint`] that one controller passes to the next through an annotation on the
 //! fleet's Lease (LIVE-2).
 
 use crate::port::Lease;
-use evenkeel_core::input::Memory;
+use evenkeel_core::input::Checkpoint;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ const MAX_ANNOTATION_BYTES: usize = 64 << 10;
 
 /// Returns the checkpoint that the fleet's previous controller saved in `lease` (LIVE-2).
 #[must_use]
-pub fn memory_of(lease: &Lease) -> Memory {
+pub fn memory_of(lease: &Lease) -> Checkpoint {
     restore_checkpoint(&lease.spec.annotations, Timestamp::now())
 }
 
@@ -28,17 +28,17 @@ struct StoredCheckpoint {
     /// When the checkpoint was written, by the writer's wall clock.
     at: Timestamp,
     #[serde(flatten)]
-    memory: Memory,
+    memory: Checkpoint,
 }
 
 /// Writes the checkpoint to `annotations`, trimmed to fit. Removes the annotation if the checkpoint
 /// is empty.
 pub(in crate::shell) fn save_checkpoint(
     annotations: &mut BTreeMap<String, String>,
-    memory: &Memory,
+    memory: &Checkpoint,
     wall: Timestamp,
 ) {
-    if *memory == Memory::default() {
+    if *memory == Checkpoint::default() {
         annotations.remove(MEMORY_ANNOTATION);
         return;
     }
@@ -58,7 +58,7 @@ pub(in crate::shell) fn save_checkpoint(
 
 /// Shrinks the checkpoint by dropping the older half of the failures. If there are no failures,
 /// drops half of the backoffs and half of the per-group state instead.
-fn halve(memory: &mut Memory) {
+fn halve(memory: &mut Checkpoint) {
     let lists = [&mut memory.failures, &mut memory.startup_failures];
     if lists.iter().all(|list| list.is_empty()) {
         memory.asleep = None;
@@ -89,7 +89,7 @@ fn halve(memory: &mut Memory) {
 pub(in crate::shell) fn restore_checkpoint(
     annotations: &BTreeMap<String, String>,
     wall: Timestamp,
-) -> Memory {
+) -> Checkpoint {
     let stored = annotations.get(MEMORY_ANNOTATION);
     let memory = stored.and_then(|text| parse(text, wall));
     memory.unwrap_or_default()
@@ -97,7 +97,7 @@ pub(in crate::shell) fn restore_checkpoint(
 
 /// Parses a checkpoint. Returns `None` if it is invalid, because a checkpoint is only a hint and
 /// the controller works without one.
-fn parse(text: &str, wall: Timestamp) -> Option<Memory> {
+fn parse(text: &str, wall: Timestamp) -> Option<Checkpoint> {
     let stored: StoredCheckpoint = serde_json::from_str(text).ok()?;
     if stored.format != 1 {
         return None;
@@ -125,29 +125,29 @@ pub(in crate::shell) mod tests {
     use super::*;
     use evenkeel_core::{
         ExecutorId, Group,
-        input::{BackoffMemory, Grant, GroupMemory, Usage},
+        input::{BackoffCheckpoint, Grant, GroupCheckpoint, Usage},
     };
 
     fn wall(seconds: i64) -> Timestamp {
         Timestamp::from_second(1_900_000_000 + seconds).expect("timestamp is valid")
     }
 
-    pub fn backoff(since: u64) -> BackoffMemory {
-        BackoffMemory {
+    pub fn backoff(since: u64) -> BackoffCheckpoint {
+        BackoffCheckpoint {
             since,
             probes: 2,
             probe: Some(ExecutorId::new(1, 7)),
         }
     }
 
-    pub fn group_with_grant(template: u64) -> GroupMemory {
-        GroupMemory {
+    pub fn group_with_grant(template: u64) -> GroupCheckpoint {
+        GroupCheckpoint {
             template,
             grant: Grant {
                 memory: Some(3 << 30),
                 disk: Some(150),
             },
-            ..GroupMemory::default()
+            ..GroupCheckpoint::default()
         }
     }
 
@@ -155,9 +155,9 @@ pub(in crate::shell) mod tests {
     /// checkpoint, and a downgrade can read this one's.
     #[test]
     fn checkpoint_without_groups_keeps_the_old_format() {
-        let memory = Memory {
+        let memory = Checkpoint {
             halted: true,
-            ..Memory::default()
+            ..Checkpoint::default()
         };
         let mut annotations = BTreeMap::new();
         save_checkpoint(&mut annotations, &memory, wall(0));
@@ -170,23 +170,23 @@ pub(in crate::shell) mod tests {
     fn checkpoint_is_trimmed_to_fit_the_annotation() {
         let name = |n: u64| Group::from(format!("{n:063}"));
         let failure_list = |n: u64| (0..n).map(|age| (name(age % 3), 10_000 - age)).collect();
-        let failures = Memory {
+        let failures = Checkpoint {
             failures: failure_list(2000),
             startup_failures: failure_list(10_000),
             halted: true,
-            ..Memory::default()
+            ..Checkpoint::default()
         };
-        let backoffs = Memory {
+        let backoffs = Checkpoint {
             backoffs: (0..3000).map(|n| (name(n), backoff(n))).collect(),
-            ..Memory::default()
+            ..Checkpoint::default()
         };
-        let costly = |n| GroupMemory {
+        let costly = |n| GroupCheckpoint {
             usage: Usage { used: n, cost: 1 },
             ..group_with_grant(n)
         };
-        let groups = Memory {
+        let groups = Checkpoint {
             groups: (0..3000).map(|n| (name(n), costly(n))).collect(),
-            ..Memory::default()
+            ..Checkpoint::default()
         };
         let all = [
             (&failures, "failures"),
@@ -203,7 +203,7 @@ pub(in crate::shell) mod tests {
             );
             let restored = parse(text, wall(0)).expect("checkpoint parses");
             assert_eq!(restored.halted, memory.halted);
-            let total_usage = |memory: &Memory| {
+            let total_usage = |memory: &Checkpoint| {
                 let mut all = memory.past;
                 let groups = memory.groups.values();
                 groups.for_each(|group| all.add(group.usage));
@@ -214,7 +214,7 @@ pub(in crate::shell) mod tests {
                 total_usage(memory),
                 "total usage is preserved"
             );
-            let newest = |memory: &Memory| memory.startup_failures.last().cloned();
+            let newest = |memory: &Checkpoint| memory.startup_failures.last().cloned();
             assert_eq!(
                 newest(&restored),
                 newest(memory),

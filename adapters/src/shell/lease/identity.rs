@@ -46,7 +46,7 @@ impl Identity {
     /// Creates a deterministic identity for simulations that is not tied to a process. Identities
     /// with the same `name` represent successive incarnations, so each considers the others dead.
     #[must_use]
-    pub fn made_up(name: &str, incarnation: u32) -> Self {
+    pub fn synthetic(name: &str, incarnation: u32) -> Self {
         Self {
             machine: name.replace('/', "_"),
             pid_scope: None,
@@ -206,7 +206,7 @@ mod tests {
 
     #[test]
     fn simulated_identity_knows_earlier_incarnations_are_dead() {
-        let identity = Identity::made_up("driver-1", 2);
+        let identity = Identity::synthetic("driver-1", 2);
         assert!(identity.knows_dead("driver-1/1/0.0"));
         assert!(
             !identity.knows_dead("driver-2/1/0.0") && !identity.knows_dead(&identity.to_string())

@@ -17,8 +17,8 @@ use super::groups::rolls::Rolls;
 use crate::port::{Lease, LeaseError, LeaseRequest, LeaseSpec};
 use evenkeel_core::{
     Span, Time,
-    input::{Failure, LeaseNews, Memory},
-    output::LeaseWish,
+    input::{Checkpoint, Failure, LeaseResult},
+    output::LeaseOperation,
 };
 use jiff::Timestamp;
 use std::collections::BTreeMap;
@@ -44,15 +44,15 @@ pub struct LeaseKeeper {
 /// Returns the result of a lease operation when leasing is disabled. No other process uses the
 /// cluster, so every operation succeeds.
 #[must_use]
-pub fn always_ours(operation: &LeaseWish) -> LeaseNews {
+pub fn always_ours(operation: &LeaseOperation) -> LeaseResult {
     match operation {
-        LeaseWish::Take => LeaseNews::Held {
+        LeaseOperation::Take => LeaseResult::Held {
             incarnation: 1,
             until: Time::NEVER,
-            memory: Memory::default(),
+            memory: Checkpoint::default(),
         },
-        LeaseWish::Renew { .. } => LeaseNews::Renewed { until: Time::NEVER },
-        LeaseWish::GiveUp | LeaseWish::Remove => LeaseNews::Gone,
+        LeaseOperation::Renew { .. } => LeaseResult::Renewed { until: Time::NEVER },
+        LeaseOperation::GiveUp | LeaseOperation::Remove => LeaseResult::Gone,
     }
 }
 
@@ -77,17 +77,17 @@ pub enum LeaseStep {
     /// Send this request and pass the response to [`LeaseKeeper::answered`].
     Ask(LeaseRequest),
     /// The operation has finished with this result.
-    Say(LeaseNews),
+    Say(LeaseResult),
 }
 
 #[derive(Clone, Debug)]
 enum State {
     Idle,
     /// A read of the Lease is in flight for this operation.
-    Reading(LeaseWish),
+    Reading(LeaseOperation),
     /// A write is in flight for this operation. Includes when it was sent, by the local clock and
     /// the wall clock.
-    Writing(LeaseWish, Time, Timestamp),
+    Writing(LeaseOperation, Time, Timestamp),
 }
 
 impl LeaseKeeper {
@@ -136,8 +136,8 @@ impl LeaseKeeper {
     }
 
     /// Returns a renewal that keeps the Lease's incarnation and checkpoint.
-    pub(super) fn extra_renewal(&self) -> Option<LeaseWish> {
-        Some(LeaseWish::Renew {
+    pub(super) fn extra_renewal(&self) -> Option<LeaseOperation> {
+        Some(LeaseOperation::Renew {
             incarnation: self.last_known.as_ref()?.spec.transitions,
             memory: None,
         })
@@ -153,20 +153,22 @@ impl LeaseKeeper {
 
     /// Starts a lease operation. `now` is the shell's monotonic time. `wall` is the wall-clock
     /// time, which is written for other readers and never used for expiry.
-    pub fn begin(&mut self, now: Time, wall: Timestamp, operation: LeaseWish) -> LeaseStep {
+    pub fn begin(&mut self, now: Time, wall: Timestamp, operation: LeaseOperation) -> LeaseStep {
         let request = match (&operation, &self.last_known) {
-            (LeaseWish::Take, _) => return self.start_read(operation),
-            (LeaseWish::Renew { .. }, None) => return self.finish(LeaseNews::Lost),
-            (LeaseWish::GiveUp | LeaseWish::Remove, None) => return self.finish(LeaseNews::Gone),
+            (LeaseOperation::Take, _) => return self.start_read(operation),
+            (LeaseOperation::Renew { .. }, None) => return self.finish(LeaseResult::Lost),
+            (LeaseOperation::GiveUp | LeaseOperation::Remove, None) => {
+                return self.finish(LeaseResult::Gone);
+            }
             (
-                LeaseWish::Renew {
+                LeaseOperation::Renew {
                     incarnation,
                     memory,
                 },
                 Some(last_known),
             ) => self.renew_request(wall, last_known, *incarnation, memory.as_ref()),
-            (LeaseWish::GiveUp, Some(last_known)) => self.release_request(wall, last_known),
-            (LeaseWish::Remove, Some(last_known)) => self.remove_request(wall, last_known),
+            (LeaseOperation::GiveUp, Some(last_known)) => self.release_request(wall, last_known),
+            (LeaseOperation::Remove, Some(last_known)) => self.remove_request(wall, last_known),
         };
         self.start_write(now, wall, operation, request)
     }
@@ -183,25 +185,25 @@ impl LeaseKeeper {
                 self.on_read(now, wall, operation, None)
             }
             (State::Reading(operation), Ok(found)) => self.on_read(now, wall, operation, found),
-            (State::Writing(LeaseWish::Take, sent_at, wall), Ok(Some(lease))) => {
+            (State::Writing(LeaseOperation::Take, sent_at, wall), Ok(Some(lease))) => {
                 self.on_acquired(sent_at, wall, lease)
             }
-            (State::Writing(LeaseWish::Renew { .. }, sent_at, _), Ok(Some(lease))) => {
+            (State::Writing(LeaseOperation::Renew { .. }, sent_at, _), Ok(Some(lease))) => {
                 self.record_written(lease);
                 let until = sent_at.after(self.duration);
-                self.finish(LeaseNews::Renewed { until })
+                self.finish(LeaseResult::Renewed { until })
             }
             // The Lease was deleted or released, so it has no holder.
             (State::Writing(..), Err(LeaseError::Absent))
-            | (State::Writing(LeaseWish::GiveUp | LeaseWish::Remove, ..), Ok(_)) => {
-                self.finish_without_lease(LeaseNews::Gone)
+            | (State::Writing(LeaseOperation::GiveUp | LeaseOperation::Remove, ..), Ok(_)) => {
+                self.finish_without_lease(LeaseResult::Gone)
             }
             // The Lease is too large, including other clients' annotations. Holding it matters more
             // than the data in it, so retry without the checkpoint, and then without the rollouts
             // and the targets.
             (
                 State::Writing(
-                    LeaseWish::Renew {
+                    LeaseOperation::Renew {
                         incarnation,
                         memory,
                     },
@@ -214,14 +216,14 @@ impl LeaseKeeper {
                     self.targets = self.targets.as_ref().map(|_| SavedTargets::default());
                 }
                 let memory = None;
-                let operation = LeaseWish::Renew {
+                let operation = LeaseOperation::Renew {
                     incarnation,
                     memory,
                 };
                 self.begin(now, wall, operation)
             }
             (
-                State::Writing(operation @ (LeaseWish::Take | LeaseWish::GiveUp), ..),
+                State::Writing(operation @ (LeaseOperation::Take | LeaseOperation::GiveUp), ..),
                 Err(LeaseError::Failed(Failure::Server(413 | 422))),
             ) if self.targets.is_some() => {
                 self.targets = None;
@@ -230,23 +232,23 @@ impl LeaseKeeper {
             // The cluster withholds the Lease, so the last holder that was seen is out of date.
             (State::Reading(_), Err(LeaseError::Conflict)) => {
                 self.unchanged_since = None;
-                self.finish(LeaseNews::HeldByOther)
+                self.finish(LeaseResult::HeldByOther)
             }
             (
-                State::Writing(LeaseWish::Take, ..) | State::Idle,
+                State::Writing(LeaseOperation::Take, ..) | State::Idle,
                 Err(LeaseError::Conflict | LeaseError::Absent),
-            ) => self.finish(LeaseNews::HeldByOther),
+            ) => self.finish(LeaseResult::HeldByOther),
             // The Lease has changed since it was read, possibly by one of our own writes whose
             // response was lost. Read it again.
             (State::Writing(operation, ..), Err(LeaseError::Conflict)) => {
                 self.start_read(operation)
             }
-            (_, Err(LeaseError::Failed(failure))) => self.finish(LeaseNews::Failed(failure)),
-            (_, Ok(_)) => self.finish(LeaseNews::Failed(Failure::Undecodable)),
+            (_, Err(LeaseError::Failed(failure))) => self.finish(LeaseResult::Failed(failure)),
+            (_, Ok(_)) => self.finish(LeaseResult::Failed(Failure::Undecodable)),
         }
     }
 
-    fn start_read(&mut self, operation: LeaseWish) -> LeaseStep {
+    fn start_read(&mut self, operation: LeaseOperation) -> LeaseStep {
         self.state = State::Reading(operation);
         LeaseStep::Ask(LeaseRequest::Get)
     }
@@ -255,20 +257,20 @@ impl LeaseKeeper {
         &mut self,
         now: Time,
         wall: Timestamp,
-        operation: LeaseWish,
+        operation: LeaseOperation,
         request: LeaseRequest,
     ) -> LeaseStep {
         self.state = State::Writing(operation, now, wall);
         LeaseStep::Ask(request)
     }
 
-    fn finish(&mut self, result: LeaseNews) -> LeaseStep {
+    fn finish(&mut self, result: LeaseResult) -> LeaseStep {
         self.state = State::Idle;
         LeaseStep::Say(result)
     }
 
     /// Finishes the operation and records that this keeper no longer holds the Lease.
-    fn finish_without_lease(&mut self, result: LeaseNews) -> LeaseStep {
+    fn finish_without_lease(&mut self, result: LeaseResult) -> LeaseStep {
         self.last_known = None;
         self.finish(result)
     }
@@ -279,20 +281,20 @@ impl LeaseKeeper {
         &mut self,
         now: Time,
         wall: Timestamp,
-        operation: LeaseWish,
+        operation: LeaseOperation,
         found: Option<Lease>,
     ) -> LeaseStep {
         match (operation, found) {
-            (LeaseWish::Take, None) => {
+            (LeaseOperation::Take, None) => {
                 self.last_known = None;
                 let mut spec = self.spec(wall, 1, BTreeMap::new());
                 self.write_targets(&mut spec);
-                self.start_write(now, wall, LeaseWish::Take, LeaseRequest::Create(spec))
+                self.start_write(now, wall, LeaseOperation::Take, LeaseRequest::Create(spec))
             }
-            (LeaseWish::Take, Some(lease)) if !self.can_acquire(now, &lease) => {
-                self.finish(LeaseNews::HeldByOther)
+            (LeaseOperation::Take, Some(lease)) if !self.can_acquire(now, &lease) => {
+                self.finish(LeaseResult::HeldByOther)
             }
-            (LeaseWish::Take, Some(lease)) => {
+            (LeaseOperation::Take, Some(lease)) => {
                 let last = lease.spec.transitions;
                 // If an earlier acquisition succeeded but its response was lost, no controller has
                 // used that incarnation number, so reuse it.
@@ -309,14 +311,19 @@ impl LeaseKeeper {
                     Some(inherited) => inherited.write(&mut spec),
                     None => self.write_targets(&mut spec),
                 }
-                self.start_write(now, wall, LeaseWish::Take, replace_request(&lease, spec))
+                self.start_write(
+                    now,
+                    wall,
+                    LeaseOperation::Take,
+                    replace_request(&lease, spec),
+                )
             }
             (operation, Some(lease)) if lease.spec.holder == Some(self.identity.to_string()) => {
                 self.last_known = Some(lease);
                 self.begin(now, wall, operation)
             }
-            (LeaseWish::Renew { .. }, Some(_)) => self.finish_without_lease(LeaseNews::Lost),
-            _ => self.finish_without_lease(LeaseNews::Gone),
+            (LeaseOperation::Renew { .. }, Some(_)) => self.finish_without_lease(LeaseResult::Lost),
+            _ => self.finish_without_lease(LeaseResult::Gone),
         }
     }
 
@@ -352,7 +359,7 @@ impl LeaseKeeper {
         let incarnation = lease.spec.transitions;
         self.record_written(lease);
         self.unchanged_since = None;
-        self.finish(LeaseNews::Held {
+        self.finish(LeaseResult::Held {
             incarnation,
             until: sent_at.after(self.duration),
             memory,
@@ -364,7 +371,7 @@ impl LeaseKeeper {
         wall: Timestamp,
         last_known: &Lease,
         incarnation: u32,
-        memory: Option<&Memory>,
+        memory: Option<&Checkpoint>,
     ) -> LeaseRequest {
         let mut spec = LeaseSpec {
             renewed: Some(wall),
@@ -390,7 +397,7 @@ impl LeaseKeeper {
         };
         // Keep the per-group state, because the executors keep running, and the idle suspension, so
         // that no executors are created for a suspended fleet.
-        let checkpoint = Memory {
+        let checkpoint = Checkpoint {
             failures: Vec::new(),
             halted: false,
             startup_failures: Vec::new(),
@@ -439,7 +446,7 @@ impl LeaseKeeper {
             renewed: Some(wall),
             ..last_known.spec.clone()
         };
-        save_checkpoint(&mut spec.annotations, &Memory::default(), wall);
+        save_checkpoint(&mut spec.annotations, &Checkpoint::default(), wall);
         Rolls::default().write(&mut spec.annotations);
         SavedTargets::default().write(&mut spec);
         numbering.write(&mut spec.annotations);
@@ -503,7 +510,7 @@ mod tests {
     };
     use evenkeel_core::{
         Revision, Uid,
-        input::{GroupMemory, Usage},
+        input::{GroupCheckpoint, Usage},
     };
 
     const LEASE_DURATION: Span = Span::seconds(15);
@@ -562,8 +569,8 @@ mod tests {
             &mut self,
             keeper: &mut LeaseKeeper,
             now: Time,
-            operation: LeaseWish,
-        ) -> LeaseNews {
+            operation: LeaseOperation,
+        ) -> LeaseResult {
             let at = wall(i64::try_from(now.0 / 1000).expect("time fits in i64"));
             let mut step = keeper.begin(now, at, operation);
             loop {
@@ -579,8 +586,8 @@ mod tests {
         LeaseKeeper::new(Identity::of_this_process(None), LEASE_DURATION)
     }
 
-    fn renew(incarnation: u32) -> LeaseWish {
-        LeaseWish::Renew {
+    fn renew(incarnation: u32) -> LeaseOperation {
+        LeaseOperation::Renew {
             incarnation,
             memory: None,
         }
@@ -589,44 +596,44 @@ mod tests {
     #[test]
     fn each_acquisition_increments_transitions() {
         let (mut store, mut first, mut second) = (Store::default(), keeper(), keeper());
-        let held = store.operation(&mut first, Time(0), LeaseWish::Take);
+        let held = store.operation(&mut first, Time(0), LeaseOperation::Take);
         assert!(matches!(
             held,
-            LeaseNews::Held {
+            LeaseResult::Held {
                 incarnation: 1,
                 until: Time(15_000),
                 ..
             }
         ));
         assert_eq!(
-            store.operation(&mut first, Time(1000), LeaseWish::GiveUp),
-            LeaseNews::Gone
+            store.operation(&mut first, Time(1000), LeaseOperation::GiveUp),
+            LeaseResult::Gone
         );
-        let held = store.operation(&mut second, Time(2000), LeaseWish::Take);
-        assert!(matches!(held, LeaseNews::Held { incarnation: 2, .. }));
+        let held = store.operation(&mut second, Time(2000), LeaseOperation::Take);
+        assert!(matches!(held, LeaseResult::Held { incarnation: 2, .. }));
     }
 
     #[test]
     fn unrenewed_lease_is_taken_over_after_its_duration() {
         let (mut store, mut first, mut second) = (Store::default(), keeper(), keeper());
-        store.operation(&mut first, Time(0), LeaseWish::Take);
+        store.operation(&mut first, Time(0), LeaseOperation::Take);
         assert_eq!(
-            store.operation(&mut second, Time(100), LeaseWish::Take),
-            LeaseNews::HeldByOther
+            store.operation(&mut second, Time(100), LeaseOperation::Take),
+            LeaseResult::HeldByOther
         );
         store.operation(&mut first, Time(5000), renew(1));
         for now_ms in [6_000, 15_100, 20_999] {
             assert_eq!(
-                store.operation(&mut second, Time(now_ms), LeaseWish::Take),
-                LeaseNews::HeldByOther,
+                store.operation(&mut second, Time(now_ms), LeaseOperation::Take),
+                LeaseResult::HeldByOther,
                 "{now_ms}"
             );
         }
-        let held = store.operation(&mut second, Time(21_000), LeaseWish::Take);
-        assert!(matches!(held, LeaseNews::Held { incarnation: 2, .. }));
+        let held = store.operation(&mut second, Time(21_000), LeaseOperation::Take);
+        assert!(matches!(held, LeaseResult::Held { incarnation: 2, .. }));
         assert_eq!(
             store.operation(&mut first, Time(21_001), renew(1)),
-            LeaseNews::Lost
+            LeaseResult::Lost
         );
     }
 
@@ -637,24 +644,24 @@ mod tests {
                 |seconds| LeaseKeeper::new(Identity::of_this_process(None), Span::seconds(seconds));
             let (mut store, mut first, mut second) =
                 (Store::default(), keeper(theirs), keeper(ours));
-            store.operation(&mut first, Time(0), LeaseWish::Take);
+            store.operation(&mut first, Time(0), LeaseOperation::Take);
             for now_ms in [0, theirs * 1000 - 1] {
-                let result = store.operation(&mut second, Time(now_ms), LeaseWish::Take);
+                let result = store.operation(&mut second, Time(now_ms), LeaseOperation::Take);
                 assert_eq!(
                     result,
-                    LeaseNews::HeldByOther,
+                    LeaseResult::HeldByOther,
                     "{theirs} s, after {now_ms} ms"
                 );
             }
-            let held = store.operation(&mut second, Time(theirs * 1000), LeaseWish::Take);
-            assert!(matches!(held, LeaseNews::Held { .. }), "{theirs} s");
+            let held = store.operation(&mut second, Time(theirs * 1000), LeaseOperation::Take);
+            assert!(matches!(held, LeaseResult::Held { .. }), "{theirs} s");
         }
     }
 
     #[test]
     fn lease_without_duration_uses_our_duration() {
         let (mut store, mut first, mut second) = (Store::default(), keeper(), keeper());
-        store.operation(&mut first, Time(0), LeaseWish::Take);
+        store.operation(&mut first, Time(0), LeaseOperation::Take);
         store
             .lease
             .as_mut()
@@ -662,9 +669,9 @@ mod tests {
             .spec
             .duration_s = 0;
         for (at, is_acquired) in [(0, false), (14_999, false), (15_000, true)] {
-            let result = store.operation(&mut second, Time(at), LeaseWish::Take);
+            let result = store.operation(&mut second, Time(at), LeaseOperation::Take);
             assert_eq!(
-                matches!(result, LeaseNews::Held { .. }),
+                matches!(result, LeaseResult::Held { .. }),
                 is_acquired,
                 "{at}"
             );
@@ -674,8 +681,8 @@ mod tests {
     #[test]
     fn deleted_lease_is_reported_gone() {
         let (mut store, mut keeper) = (Store::default(), keeper());
-        for operation in [renew(1), LeaseWish::Take] {
-            store.operation(&mut keeper, Time(0), LeaseWish::Take);
+        for operation in [renew(1), LeaseOperation::Take] {
+            store.operation(&mut keeper, Time(0), LeaseOperation::Take);
             let mut step = keeper.begin(Time(0), wall(0), operation);
             if step == LeaseStep::Ask(LeaseRequest::Get) {
                 step = keeper.answered(Time(0), wall(0), Ok(store.lease.clone()));
@@ -683,14 +690,14 @@ mod tests {
             assert!(matches!(step, LeaseStep::Ask(LeaseRequest::Replace { .. })));
             store.lease = None;
             let gone = keeper.answered(Time(0), wall(0), Err(LeaseError::Absent));
-            assert_eq!(gone, LeaseStep::Say(LeaseNews::Gone));
+            assert_eq!(gone, LeaseStep::Say(LeaseResult::Gone));
         }
     }
 
     #[test]
     fn lost_renewal_response_does_not_lose_the_lease() {
         let (mut store, mut keeper) = (Store::default(), keeper());
-        store.operation(&mut keeper, Time(0), LeaseWish::Take);
+        store.operation(&mut keeper, Time(0), LeaseOperation::Take);
         let LeaseStep::Ask(request) = keeper.begin(Time(5000), wall(5), renew(1)) else {
             panic!("expected a request")
         };
@@ -700,11 +707,11 @@ mod tests {
             wall(9),
             Err(LeaseError::Failed(Failure::TimedOut)),
         );
-        assert_eq!(lost, LeaseStep::Say(LeaseNews::Failed(Failure::TimedOut)));
+        assert_eq!(lost, LeaseStep::Say(LeaseResult::Failed(Failure::TimedOut)));
         let renewed = store.operation(&mut keeper, Time(10_000), renew(1));
         assert_eq!(
             renewed,
-            LeaseNews::Renewed {
+            LeaseResult::Renewed {
                 until: Time(25_000)
             }
         );
@@ -718,7 +725,7 @@ mod tests {
         for incarnation in [1, 2] {
             let mut response = None;
             while response.is_none() {
-                let mut step = keeper.begin(Time(0), wall(0), LeaseWish::Take);
+                let mut step = keeper.begin(Time(0), wall(0), LeaseOperation::Take);
                 while let LeaseStep::Ask(request) = step {
                     let writes = request != LeaseRequest::Get;
                     response = Some(store.lease(request)).filter(|_| writes);
@@ -731,8 +738,8 @@ mod tests {
                     };
                 }
             }
-            let held = store.operation(&mut keeper, Time(0), LeaseWish::Take);
-            let LeaseNews::Held {
+            let held = store.operation(&mut keeper, Time(0), LeaseOperation::Take);
+            let LeaseResult::Held {
                 incarnation: acquired,
                 ..
             } = held
@@ -746,7 +753,7 @@ mod tests {
     #[test]
     fn a_higher_incarnation_is_written_back() {
         let (mut store, mut keeper) = (Store::default(), keeper());
-        store.operation(&mut keeper, Time(0), LeaseWish::Take);
+        store.operation(&mut keeper, Time(0), LeaseOperation::Take);
         store.operation(&mut keeper, Time(1), renew(8));
         assert_eq!(
             store.lease.as_ref().map(|lease| lease.spec.transitions),
@@ -757,36 +764,36 @@ mod tests {
     #[test]
     fn group_state_survives_a_clean_shutdown() {
         let (mut store, mut first, mut second) = (Store::default(), keeper(), keeper());
-        store.operation(&mut first, Time(0), LeaseWish::Take);
-        let used = GroupMemory {
+        store.operation(&mut first, Time(0), LeaseOperation::Take);
+        let used = GroupCheckpoint {
             usage: Usage {
                 used: 7_000,
                 cost: 12,
             },
             ..group_with_grant(7)
         };
-        let memory = Memory {
+        let memory = Checkpoint {
             halted: true,
             groups: [("a".into(), used.clone())].into(),
             counted: Some(0),
             asleep: Some([("a".into(), 3)].into()),
-            ..Memory::default()
+            ..Checkpoint::default()
         };
-        let operation = LeaseWish::Renew {
+        let operation = LeaseOperation::Renew {
             incarnation: 1,
             memory: Some(memory),
         };
         store.operation(&mut first, Time(5000), operation);
-        store.operation(&mut first, Time(6000), LeaseWish::GiveUp);
-        let held = store.operation(&mut second, Time(20_000), LeaseWish::Take);
-        let LeaseNews::Held { memory, .. } = held else {
+        store.operation(&mut first, Time(6000), LeaseOperation::GiveUp);
+        let held = store.operation(&mut second, Time(20_000), LeaseOperation::Take);
+        let LeaseResult::Held { memory, .. } = held else {
             panic!("{held:?}")
         };
-        let expected = Memory {
+        let expected = Checkpoint {
             groups: [("a".into(), used)].into(),
             counted: Some(15_000),
             asleep: Some([("a".into(), 3)].into()),
-            ..Memory::default()
+            ..Checkpoint::default()
         };
         assert_eq!(memory, expected);
     }
@@ -794,39 +801,39 @@ mod tests {
     #[test]
     fn restored_checkpoint_includes_elapsed_time() {
         let (mut store, mut first, mut second) = (Store::default(), keeper(), keeper());
-        store.operation(&mut first, Time(0), LeaseWish::Take);
-        let group_memory = |rests| GroupMemory {
+        store.operation(&mut first, Time(0), LeaseOperation::Take);
+        let group_memory = |rests| GroupCheckpoint {
             lacks: 1000,
             rests,
             ..group_with_grant(7)
         };
-        let memory = Memory {
+        let memory = Checkpoint {
             failures: vec![("a".into(), 4000)],
             halted: true,
             startup_failures: vec![("a".into(), 3000)],
             backoffs: [("a".into(), backoff(2000))].into(),
             groups: [("a".into(), group_memory(60_000))].into(),
-            ..Memory::default()
+            ..Checkpoint::default()
         };
-        let operation = LeaseWish::Renew {
+        let operation = LeaseOperation::Renew {
             incarnation: 1,
             memory: Some(memory),
         };
         store.operation(&mut first, Time(5000), operation);
-        store.operation(&mut second, Time(5000), LeaseWish::Take);
-        let held = store.operation(&mut second, Time(20_000), LeaseWish::Take);
-        let LeaseNews::Held { memory, .. } = held else {
+        store.operation(&mut second, Time(5000), LeaseOperation::Take);
+        let held = store.operation(&mut second, Time(20_000), LeaseOperation::Take);
+        let LeaseResult::Held { memory, .. } = held else {
             panic!("{held:?}")
         };
         assert_eq!(
             memory,
-            Memory {
+            Checkpoint {
                 failures: vec![("a".into(), 19_000)],
                 halted: true,
                 startup_failures: vec![("a".into(), 18_000)],
                 backoffs: [("a".into(), backoff(17_000))].into(),
                 groups: [("a".into(), group_memory(45_000))].into(),
-                ..Memory::default()
+                ..Checkpoint::default()
             }
         );
     }
@@ -834,12 +841,12 @@ mod tests {
     #[test]
     fn oversized_lease_is_renewed_without_the_checkpoint() {
         let (mut store, mut keeper) = (Store::default(), keeper());
-        store.operation(&mut keeper, Time(0), LeaseWish::Take);
-        let memory = Some(Memory {
+        store.operation(&mut keeper, Time(0), LeaseOperation::Take);
+        let memory = Some(Checkpoint {
             halted: true,
-            ..Memory::default()
+            ..Checkpoint::default()
         });
-        let operation = LeaseWish::Renew {
+        let operation = LeaseOperation::Renew {
             incarnation: 1,
             memory,
         };
@@ -852,27 +859,27 @@ mod tests {
         };
         let renewed = keeper.answered(Time(5000), wall(5), store.lease(again));
         let until = Time(20_000);
-        assert_eq!(renewed, LeaseStep::Say(LeaseNews::Renewed { until }));
+        assert_eq!(renewed, LeaseStep::Say(LeaseResult::Renewed { until }));
     }
 
     #[test]
     fn only_the_holder_can_remove_the_lease() {
         let (mut store, mut first, mut second) = (Store::default(), keeper(), keeper());
-        store.operation(&mut first, Time(0), LeaseWish::Take);
-        store.operation(&mut second, Time(0), LeaseWish::Take);
-        let held = store.operation(&mut second, Time(15_000), LeaseWish::Take);
-        assert!(matches!(held, LeaseNews::Held { .. }));
+        store.operation(&mut first, Time(0), LeaseOperation::Take);
+        store.operation(&mut second, Time(0), LeaseOperation::Take);
+        let held = store.operation(&mut second, Time(15_000), LeaseOperation::Take);
+        assert!(matches!(held, LeaseResult::Held { .. }));
         assert_eq!(
-            store.operation(&mut first, Time(15_001), LeaseWish::Remove),
-            LeaseNews::Gone
+            store.operation(&mut first, Time(15_001), LeaseOperation::Remove),
+            LeaseResult::Gone
         );
         assert!(
             store.lease.is_some(),
             "the other holder's lease must remain"
         );
         assert_eq!(
-            store.operation(&mut second, Time(15_002), LeaseWish::Remove),
-            LeaseNews::Gone
+            store.operation(&mut second, Time(15_002), LeaseOperation::Remove),
+            LeaseResult::Gone
         );
         assert!(store.lease.is_none());
     }

@@ -1,11 +1,11 @@
 //! Diagnostics about cost limits (COST): that the fleet is suspended for being idle, and when its
 //! budget will run out.
 
-use super::pending_reasons::{Reasons, Said};
+use super::pending_reasons::{ReasonSummary, Reasons};
 use crate::shell::diagnostic::{Budget, Diagnostic, idle_reason};
 use evenkeel_core::{
     Config, Snapshot, Span, Status,
-    config::{AtRest, Costs},
+    config::{Costs, IdlePolicy},
     plan::Unmet,
 };
 
@@ -90,7 +90,7 @@ fn budget_of(costs: &Costs) -> Budget {
 /// configured to shut down when idle.
 pub(in crate::shell) fn idle_shutdown(costs: &Costs) -> Option<Diagnostic> {
     let max_idle = costs.max_idle?;
-    matches!(costs.on_max_idle, AtRest::End(_)).then_some(Diagnostic::IdleShutdown { max_idle })
+    matches!(costs.on_max_idle, IdlePolicy::End(_)).then_some(Diagnostic::IdleShutdown { max_idle })
 }
 
 /// Adds an explanation to `Suspended` and `MaxExecutors` when a cost limit is the cause. Both can
@@ -112,7 +112,7 @@ pub(in crate::shell) fn explain(
         let groups = status.groups.iter();
         for (group, _) in groups.filter(|(_, group_status)| group_status.unmet.contains_key(&unmet))
         {
-            let reason = Said {
+            let reason = ReasonSummary {
                 executors: 0,
                 failed: false,
                 says: message.clone(),

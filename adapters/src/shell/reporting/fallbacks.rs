@@ -38,7 +38,7 @@ impl FallbackReporter {
         }));
         self.fallbacks = fallbacks;
         let to_owned = |(group, until): (&Group, Time)| (group.clone(), until);
-        let released_gangs: BTreeMap<_, _> = snapshot.given_back().map(to_owned).collect();
+        let released_gangs: BTreeMap<_, _> = snapshot.released_gangs().map(to_owned).collect();
         for (group, until) in &released_gangs {
             if self.released_gangs.get(group) != Some(until) {
                 diagnostics.push(Diagnostic::GangReleased {

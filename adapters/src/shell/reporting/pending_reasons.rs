@@ -11,7 +11,7 @@ use crate::shell::{
     task::message::{Message, query},
 };
 use crate::{
-    api::waits::{Waits, is_pull, of_refusal},
+    api::waits::{PendingReason, is_pull, of_refusal},
     lock::lock,
     port::Cluster,
 };
@@ -57,7 +57,7 @@ const MAX_FAILURE_REASONS: usize = 8;
 /// A reason why executors are pending or failed to start, with the number of executors it affects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = SaidView))]
-pub struct Said {
+pub struct ReasonSummary {
     /// Number of executors affected, or 0 if the reason applies to the whole group.
     pub executors: u64,
     /// Whether the executors failed before they started running.
@@ -68,7 +68,7 @@ pub struct Said {
     pub says: String,
 }
 
-impl fmt::Display for Said {
+impl fmt::Display for ReasonSummary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.executors, self.failed) {
             (0, _) => f.write_str(&self.says),
@@ -79,7 +79,7 @@ impl fmt::Display for Said {
 }
 
 /// Detailed reasons for each group, keyed by the [`Unmet`] category that they explain.
-pub type Reasons = BTreeMap<Group, BTreeMap<Unmet, Vec<Said>>>;
+pub type Reasons = BTreeMap<Group, BTreeMap<Unmet, Vec<ReasonSummary>>>;
 
 #[derive(Default)]
 struct State {
@@ -99,7 +99,7 @@ struct State {
     /// flag is set if reading the Events has already failed once.
     unexplained: VecDeque<(Group, ExecutorId, Uid, bool)>,
     /// Reasons found in the executors' Events.
-    from_events: BTreeMap<ExecutorId, Waits>,
+    from_events: BTreeMap<ExecutorId, PendingReason>,
     /// Number of executors in each group that are waiting in an admission queue.
     queued: BTreeMap<Group, u64>,
 }
@@ -260,7 +260,7 @@ impl PendingReasons {
     }
 
     /// Returns why `executor` is not running, from its pod's status or else from its Events.
-    pub fn reason_for(&self, executor: ExecutorId) -> Option<Waits> {
+    pub fn reason_for(&self, executor: ExecutorId) -> Option<PendingReason> {
         let from_status = self.cluster.waits_for(&executor.pod_name(&self.fleet));
         from_status.or_else(|| {
             let state = lock(&self.state);
@@ -291,7 +291,7 @@ impl PendingReasons {
         let mut add =
             |group: &Group, unmet: Unmet, executors: u64, failed: bool, message: String| {
                 let group_reasons = reasons.entry(group.clone()).or_default();
-                group_reasons.entry(unmet).or_default().push(Said {
+                group_reasons.entry(unmet).or_default().push(ReasonSummary {
                     executors,
                     failed,
                     says: message,
@@ -304,7 +304,7 @@ impl PendingReasons {
         for ((group, unmet), message) in &state.refused {
             add(group, *unmet, 0, false, message.clone());
         }
-        for (group, _) in snapshot.given_back() {
+        for (group, _) in snapshot.released_gangs() {
             add(group, Unmet::BackingOff, 0, false, GANG_RELEASED.to_owned());
         }
         for (group, executors) in &state.short_lived {
@@ -525,8 +525,11 @@ impl Monitor {
         }
         // GROW-6: before Kubernetes 1.36, the kubelet reports an image pull in progress only in an
         // Event.
-        let is_pulling = reason.as_ref().is_some_and(Waits::is_pull);
-        let was_pulling = state.from_events.get(&executor).is_some_and(Waits::is_pull);
+        let is_pulling = reason.as_ref().is_some_and(PendingReason::is_pull);
+        let was_pulling = state
+            .from_events
+            .get(&executor)
+            .is_some_and(PendingReason::is_pull);
         // Resend the flag on every read, because a pod update may have cleared it in the core. The
         // core ignores duplicates.
         if is_pulling || was_pulling {

@@ -8,7 +8,7 @@ use crate::{
 };
 use evenkeel_core::{
     Controller, ExecutorId, Group, Name,
-    input::{Failure, Input, LeaseNews, Outcome, WatchEnd, WatchEvent},
+    input::{Failure, Input, LeaseResult, Outcome, WatchEnd, WatchEvent},
 };
 use std::collections::BTreeMap;
 
@@ -69,11 +69,11 @@ impl DiagnosticTracker {
                 WatchEvent::Ended(WatchEnd::Closed | WatchEnd::Expired) => None,
                 _ => self.update(Operation::Watch, None),
             },
-            Input::Lease(LeaseNews::Failed(failure)) => {
+            Input::Lease(LeaseResult::Failed(failure)) => {
                 self.update(Operation::Lease, Some(failure))
             }
             Input::Lease(result) => {
-                if *result != LeaseNews::HeldByOther {
+                if *result != LeaseResult::HeldByOther {
                     self.lease_holder = None;
                 }
                 self.update(Operation::Lease, None)
@@ -132,12 +132,12 @@ mod tests {
         let mut tracker = DiagnosticTracker::default();
         let operation = Operation::Lease;
         for failure in [Failure::Forbidden, Failure::TimedOut] {
-            let input = Input::Lease(LeaseNews::Failed(failure.clone()));
+            let input = Input::Lease(LeaseResult::Failed(failure.clone()));
             let failed = Diagnostic::OperationFailed { operation, failure };
             assert_eq!(tracker.on_input(&input), Some(failed));
             assert_eq!(tracker.on_input(&input), None);
         }
-        let recovered = tracker.on_input(&Input::Lease(LeaseNews::HeldByOther));
+        let recovered = tracker.on_input(&Input::Lease(LeaseResult::HeldByOther));
         assert_eq!(
             recovered,
             Some(Diagnostic::OperationRecovered { operation })
@@ -166,12 +166,12 @@ mod tests {
         let mut tracker = DiagnosticTracker::default();
         assert!(tracker.on_lease_held_by("process 7".to_owned()).is_some());
         assert_eq!(
-            tracker.on_input(&Input::Lease(LeaseNews::HeldByOther)),
+            tracker.on_input(&Input::Lease(LeaseResult::HeldByOther)),
             None
         );
         assert_eq!(tracker.on_lease_held_by("process 7".to_owned()), None);
         assert!(tracker.on_lease_held_by("process 8".to_owned()).is_some());
-        assert_eq!(tracker.on_input(&Input::Lease(LeaseNews::Lost)), None);
+        assert_eq!(tracker.on_input(&Input::Lease(LeaseResult::Lost)), None);
         assert!(tracker.on_lease_held_by("process 8".to_owned()).is_some());
     }
 }

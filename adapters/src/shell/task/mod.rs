@@ -31,7 +31,7 @@ use super::{
 use crate::{
     api::pod::OwnerReference,
     lock::lock,
-    port::{Cluster, ListWish},
+    port::{Cluster, ListParams},
     template::{Template, spreads_over_zones},
 };
 use evenkeel_core::{
@@ -39,9 +39,9 @@ use evenkeel_core::{
     Status, Time,
     encoded::{ClusterMetric, ZoneId},
     input::{
-        DesiredChange, EngineReport, Failure, LeaseNews, Outcome, Shutdown, WatchEnd, WatchEvent,
+        DesiredChange, EngineReport, Failure, LeaseResult, Outcome, Shutdown, WatchEnd, WatchEvent,
     },
-    output::{Action, Cause, LeaseWish, Notice},
+    output::{Action, Cause, LeaseOperation, Notice},
 };
 use futures::StreamExt;
 use jiff::Timestamp;
@@ -83,7 +83,7 @@ pub(super) struct Task {
     /// `None` while a lease operation is in flight, because its task owns the value.
     pub lease: Option<Lease>,
     /// A lease operation of the controller that waits for an extra write of the targets to finish.
-    pub deferred_lease_operation: Option<LeaseWish>,
+    pub deferred_lease_operation: Option<LeaseOperation>,
     pub target_saver: TargetSaver,
     pub recorder: Recorder,
     pub emit_actions: bool,
@@ -108,9 +108,9 @@ pub(super) struct Task {
 pub(super) enum TaskResult {
     Nothing,
     Stream(RequestId),
-    Lease(Lease, LeaseNews),
+    Lease(Lease, LeaseResult),
     /// The result of an extra Lease write that saves the targets.
-    TargetsSaved(Lease, LeaseNews),
+    TargetsSaved(Lease, LeaseResult),
     /// The grace period of an executor reported as failed has expired. It is killed unless it has
     /// reconnected.
     GraceExpired(ExecutorId, Name, Instant),
@@ -235,17 +235,17 @@ impl Task {
 
     /// Handles the result of one of the controller's lease operations and returns it as an input,
     /// unless it has to be queued behind restored targets.
-    fn on_lease_result(&mut self, lease: Lease, result: LeaseNews) -> Option<Input> {
+    fn on_lease_result(&mut self, lease: Lease, result: LeaseResult) -> Option<Input> {
         self.target_saver.on_lease_result(&result);
         let mut has_restored_targets = false;
         match (&lease, &result) {
-            (Lease::On(keeper), LeaseNews::HeldByOther) => {
-                if let Some(holder) = keeper.waits_for().or_else(|| self.cluster.kept_by()) {
+            (Lease::On(keeper), LeaseResult::HeldByOther) => {
+                if let Some(holder) = keeper.waits_for().or_else(|| self.cluster.lease_blocker()) {
                     let diagnostic = self.diagnostics.on_lease_held_by(holder);
                     self.emit_diagnostics(diagnostic);
                 }
             }
-            (Lease::On(keeper), LeaseNews::Held { .. }) => {
+            (Lease::On(keeper), LeaseResult::Held { .. }) => {
                 has_restored_targets = self.inherit_targets(keeper.saved_targets());
                 // Resume rollouts before the pods are relisted, so that the controller never acts
                 // on outdated template hashes.
@@ -468,7 +468,7 @@ impl Task {
                 request,
                 all,
                 claims,
-            } => self.list(request, ListWish { all, claims }),
+            } => self.list(request, ListParams { all, claims }),
             Output::Watch { request, from } => self.watch(request, from),
             Output::Close { request } => {
                 if let Some(stream) = self.streams.remove(&request) {
@@ -537,7 +537,7 @@ impl Task {
         duration(self.controller.config().growing.request_timeout)
     }
 
-    fn list(&mut self, request: RequestId, options: ListWish) {
+    fn list(&mut self, request: RequestId, options: ListParams) {
         let started = self.clock.now();
         let (cluster, inputs) = (self.cluster.clone(), self.inputs.clone());
         let time_limit = self.request_timeout();
@@ -566,7 +566,7 @@ impl Task {
         self.streams.insert(request, task);
     }
 
-    fn start_lease_operation(&mut self, operation: LeaseWish) {
+    fn start_lease_operation(&mut self, operation: LeaseOperation) {
         // `self.lease` is `None` while a write is in flight. The controller never overlaps its own
         // operations, so that write is the shell saving the targets. This operation waits for it.
         match self.lease {
@@ -578,8 +578,8 @@ impl Task {
     /// Runs a lease operation in a background task, whose result `finish` wraps.
     fn spawn_lease_operation(
         &mut self,
-        operation: LeaseWish,
-        finish: fn(Lease, LeaseNews) -> TaskResult,
+        operation: LeaseOperation,
+        finish: fn(Lease, LeaseResult) -> TaskResult,
     ) {
         let Some(mut lease) = self.lease.take() else {
             return;
@@ -600,7 +600,7 @@ impl Task {
                     let operation_future =
                         run_lease_operation(&clock, &*cluster, &mut keeper, operation);
                     let result = timeout(time_limit, operation_future).await;
-                    let result = result.unwrap_or(LeaseNews::Failed(Failure::TimedOut));
+                    let result = result.unwrap_or(LeaseResult::Failed(Failure::TimedOut));
                     finish(Lease::On(keeper), result)
                 }
             }
@@ -641,8 +641,8 @@ async fn run_lease_operation(
     clock: &Clock,
     cluster: &dyn Cluster,
     keeper: &mut LeaseKeeper,
-    operation: LeaseWish,
-) -> LeaseNews {
+    operation: LeaseOperation,
+) -> LeaseResult {
     let mut step = keeper.begin(clock.now(), Timestamp::now(), operation);
     loop {
         match step {

@@ -40,7 +40,7 @@ impl Replacements {
         let Some(state) = snapshot.executor(*executor) else {
             return;
         };
-        let mut avoided = snapshot.nodes_left_out();
+        let mut avoided = snapshot.excluded_nodes();
         // A node that rejects a pod reports it as evicted.
         let failed = cause.is_failure() || matches!(cause, Cause::Evicted);
         if failed && avoided.any(|(node, _)| Some(node) == state.node()) {
@@ -83,7 +83,7 @@ impl Avoidance {
             return request;
         }
         if self.is_replacement || !cluster.has_karpenter().await {
-            return request.keep_from(&self.nodes);
+            return request.with_excluded_nodes(&self.nodes);
         }
         if let Request::Create { manifest, .. } = &mut request {
             *manifest = with_deprioritized_nodes(std::mem::take(manifest), &self.nodes);

@@ -7,7 +7,7 @@
 
 use super::{Lease, Task, TaskResult};
 use crate::{lock::lock, shell::lease::saved_targets::SavedTargets};
-use evenkeel_core::input::{LeaseNews, Listing, Phase, PodView};
+use evenkeel_core::input::{LeaseResult, Listing, Phase, PodView};
 use tokio::sync::oneshot;
 
 /// The progress of saving the targets.
@@ -48,10 +48,13 @@ impl TargetSaver {
     }
 
     /// Records the result of a Lease operation.
-    pub fn on_lease_result(&mut self, result: &LeaseNews) {
+    pub fn on_lease_result(&mut self, result: &LeaseResult) {
         let (written, _waiters) = std::mem::take(&mut self.in_flight);
-        self.can_write = matches!(result, LeaseNews::Held { .. } | LeaseNews::Renewed { .. });
-        self.saved = written.filter(|_| matches!(result, LeaseNews::Renewed { .. }));
+        self.can_write = matches!(
+            result,
+            LeaseResult::Held { .. } | LeaseResult::Renewed { .. }
+        );
+        self.saved = written.filter(|_| matches!(result, LeaseResult::Renewed { .. }));
         self.needs_check = true;
     }
 

@@ -4,7 +4,7 @@ use super::super::kit::*;
 use evenkeel::{
     core::input::Listing,
     fake::{World, WorldConfig},
-    port::ListWish,
+    port::ListParams,
 };
 
 /// Returns the revision, pod name and kind of each change after revision `after`.
@@ -29,7 +29,7 @@ fn ground_truth_includes_events_lost_from_watches() {
     let id = watch(&mut world, "", n);
     world.lose_next_event("a");
     create(&mut world, "a");
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     let all = [
         (n + 1, "a".to_owned(), "made"),
         (n + 2, "a".to_owned(), "changed"),
@@ -69,7 +69,7 @@ fn history_is_bounded() {
 }
 
 fn listing_at(world: &mut World, revision: u64) -> Option<Listing> {
-    world.listing_at(FLEET, ListWish::default(), revision)
+    world.listing_at(FLEET, ListParams::default(), revision)
 }
 
 #[test]
@@ -90,7 +90,7 @@ fn lagging_server_returns_stale_list() {
     assert!(old.pods[0].age_ms >= 10_000, "the clock is not behind");
     let now = world.revision();
     let new = listing_at(&mut world, now).expect("now");
-    assert_eq!(world.listing(FLEET, ListWish::default()), Ok(new.clone()));
+    assert_eq!(world.listing(FLEET, ListParams::default()), Ok(new.clone()));
     assert_eq!(names(&new), ["b"]);
     assert_eq!(
         listing_at(&mut world, now + 1),
@@ -117,7 +117,7 @@ fn stale_list_includes_stale_claims() {
     world.api("test").delete_claim("c").expect("deleted");
     advance_ms(&mut world, 1_000);
     assert!(world.claim("c").is_none());
-    let options = ListWish {
+    let options = ListParams {
         all: false,
         claims: true,
     };

@@ -2,18 +2,18 @@
 
 use super::super::kit::*;
 use super::waiting_reason;
-use evenkeel::fake::{StartTrouble, World};
+use evenkeel::fake::{StartFault, World};
 
-fn world_with_start_fault(fault: StartTrouble) -> World {
+fn world_with_start_fault(fault: StartFault) -> World {
     let mut world = running("before");
-    world.set_start_trouble(Some(fault));
+    world.set_start_fault(Some(fault));
     create(&mut world, "a");
     world
 }
 
 #[test]
 fn failed_image_pull_is_retried_with_backoff() {
-    let mut world = world_with_start_fault(StartTrouble::ImagePull { tries: None });
+    let mut world = world_with_start_fault(StartFault::ImagePull { tries: None });
     advance_ms(&mut world, 2_000);
     assert_eq!(waiting_reason(&world, "a").as_deref(), Some("ErrImagePull"));
     advance_ms(&mut world, 5_000);
@@ -28,7 +28,7 @@ fn failed_image_pull_is_retried_with_backoff() {
         "Running",
         "this pod already has its image"
     );
-    world.set_start_trouble(None);
+    world.set_start_fault(None);
     create(&mut world, "later");
     advance_ms(&mut world, 600_000);
     assert_eq!(phase(&world, "later"), "Running");
@@ -48,7 +48,7 @@ fn failed_image_pull_is_retried_with_backoff() {
 
 #[test]
 fn image_pull_can_succeed_after_retries() {
-    let mut world = world_with_start_fault(StartTrouble::ImagePull { tries: Some(2) });
+    let mut world = world_with_start_fault(StartFault::ImagePull { tries: Some(2) });
     // Pulls are attempted immediately, after 10 s, and after another 20 s.
     advance_ms(&mut world, 25_000);
     assert_eq!(phase(&world, "a"), "Pending");
@@ -59,8 +59,8 @@ fn image_pull_can_succeed_after_retries() {
 #[test]
 fn container_creation_is_retried_until_healed() {
     for (fault, reason) in [
-        (StartTrouble::ImageName, "InvalidImageName"),
-        (StartTrouble::ContainerConfig, "CreateContainerConfigError"),
+        (StartFault::ImageName, "InvalidImageName"),
+        (StartFault::ContainerConfig, "CreateContainerConfigError"),
     ] {
         let mut world = world_with_start_fault(fault);
         advance_ms(&mut world, 5_000);
@@ -73,7 +73,7 @@ fn container_creation_is_retried_until_healed() {
             n,
             "an unchanged status is not written again"
         );
-        world.delete_as_stranger("a").expect("deleted");
+        world.delete_as_other_client("a").expect("deleted");
         create(&mut world, "b");
         advance_ms(&mut world, 60_000);
         assert!(world.pod("a").is_none(), "a waiting pod can be deleted");

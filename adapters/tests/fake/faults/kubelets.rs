@@ -113,7 +113,7 @@ fn delete_and_wait(world: &mut World) -> (u64, Option<i32>) {
     let from = world.revision();
     let id = watch(world, "", from);
     let requested_at = world.now();
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     while world.pod("a").is_some() {
         let next = world.next_due().expect("something is due");
         world.advance(next);

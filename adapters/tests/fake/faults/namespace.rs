@@ -10,13 +10,15 @@ use evenkeel::{
 fn terminating_namespace_rejects_creates() {
     let mut world = running("a");
     world.set_namespace(Namespace::Terminating);
-    let refused = world.create_as_stranger(&manifest("b")).expect_err("403");
+    let refused = world
+        .create_as_other_client(&manifest("b"))
+        .expect_err("403");
     let message = r#"pods "b" is forbidden: unable to create new content in namespace default because it is being terminated"#;
     assert_eq!((refused.code, &*refused.message), (403, message));
     assert_eq!(refused.causes, ["NamespaceTerminating"]);
     let gone = Outcome::Refused(Refusal::NamespaceGone);
     assert_eq!(world.execute(FLEET, &create_request("b")), gone);
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     world.set_namespace(Namespace::Active);
     create(&mut world, "b");
 }
@@ -25,7 +27,9 @@ fn terminating_namespace_rejects_creates() {
 fn missing_namespace_is_not_found() {
     let mut world = world();
     world.set_namespace(Namespace::Missing);
-    let refused = world.create_as_stranger(&manifest("a")).expect_err("404");
+    let refused = world
+        .create_as_other_client(&manifest("a"))
+        .expect_err("404");
     let message = r#"namespaces "default" not found"#;
     assert_eq!((refused.code, &*refused.message), (404, message));
     let gone = Outcome::Refused(Refusal::NamespaceGone);
@@ -36,7 +40,9 @@ fn missing_namespace_is_not_found() {
 fn a_new_namespace_lacks_its_service_account_for_a_moment() {
     let mut world = world();
     world.set_service_account(false);
-    let refused = world.create_as_stranger(&manifest("a")).expect_err("403");
+    let refused = world
+        .create_as_other_client(&manifest("a"))
+        .expect_err("403");
     let message = r#"pods "a" is forbidden: error looking up service account default/default: serviceaccount "default" not found"#;
     assert_eq!((refused.code, &*refused.message), (403, message));
     let gone = Outcome::Refused(Refusal::NamespaceGone);

@@ -28,7 +28,7 @@ fn pod(world: &World, name: &str) -> Arc<Pod> {
 #[test]
 fn a_pod_deleted_on_a_silent_node_is_stuck_until_it_returns() {
     let (mut world, node) = pod_on_silent_node("a");
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     advance_ms(&mut world, 3_600_000);
     let stuck = pod(&world, "a");
     assert_eq!(stuck.status.phase, "Running");
@@ -42,7 +42,7 @@ fn a_pod_deleted_on_a_silent_node_is_stuck_until_it_returns() {
 #[test]
 fn stuck_pod_is_removed_by_node_deletion_or_force() {
     let (mut world, node) = pod_on_silent_node("a");
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     advance_ms(&mut world, 60_000);
     world.lose_node(&node);
     advance_ms(&mut world, 57_000);
@@ -51,7 +51,7 @@ fn stuck_pod_is_removed_by_node_deletion_or_force() {
     assert!(world.pod("a").is_none(), "PodGC has found it");
 
     let (mut world, _) = pod_on_silent_node("a");
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     advance_ms(&mut world, 60_000);
     world.delete_by_force("a").expect("deleted");
     assert!(world.pod("a").is_none());
@@ -114,7 +114,7 @@ fn a_rebooted_node_has_lost_its_containers() {
     assert_eq!(disruption(&failed), None);
 
     let (mut world, node) = pod_on_silent_node("b");
-    world.delete_as_stranger("b").expect("deleted");
+    world.delete_as_other_client("b").expect("deleted");
     advance_ms(&mut world, 60_000);
     world.reboot_node(&node);
     advance_ms(&mut world, 1);

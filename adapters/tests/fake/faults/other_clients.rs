@@ -4,7 +4,7 @@ use super::super::kit::*;
 use evenkeel::{
     api::labels,
     core::input::{Outcome, WatchEvent},
-    port::ListWish,
+    port::ListParams,
 };
 
 #[test]
@@ -19,7 +19,7 @@ fn other_client_can_create_pod_with_fleet_labels() {
         all.extend(executor.map(|id| (labels::EXECUTOR, id)));
         world.create_labelled(name, &all).expect("created");
     }
-    let listing = world.listing(FLEET, ListWish::default()).expect("listed");
+    let listing = world.listing(FLEET, ListParams::default()).expect("listed");
     let seen = listing.pods.iter();
     let ids: Vec<_> = seen.map(|pod| pod.labels.executor.as_deref()).collect();
     assert_eq!(ids, [Some("1-900"), None, Some("not-an-id")]);
@@ -30,7 +30,7 @@ fn other_client_can_create_pod_with_fleet_labels() {
 #[test]
 fn removing_and_restoring_label_leaves_and_reenters_watch() {
     let mut world = running("a");
-    let listing = world.listing(FLEET, ListWish::default()).expect("listed");
+    let listing = world.listing(FLEET, ListParams::default()).expect("listed");
     let id = world.watch_open(FLEET, listing.revision).expect("a watch");
     world
         .set_labels("a", &[(labels::FLEET, None)])
@@ -70,7 +70,7 @@ fn a_finalizer_holds_a_pod_until_it_is_removed() {
         .add_finalizer("a", "example.com/hold")
         .expect("the object exists");
     assert_eq!(world.revision(), n, "the finalizer is already present");
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     advance_ms(&mut world, 600_000);
     let held = world.pod("a").expect("held").clone();
     assert_eq!(held.status.phase, "Failed");

@@ -5,7 +5,7 @@ use evenkeel::fake::World;
 
 fn create_owned(world: &mut World, name: &str, owners: &[&str]) {
     let text = owned(&manifest(name), owners);
-    world.create_as_stranger(&text).expect("created");
+    world.create_as_other_client(&text).expect("created");
 }
 
 fn owners(world: &World, name: &str) -> Vec<String> {

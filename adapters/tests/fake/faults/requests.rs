@@ -4,7 +4,7 @@ use super::super::kit::*;
 use evenkeel::{
     core::input::{Failure, Outcome, Refusal},
     fake::{Fault, Kind, Quota, Verb},
-    port::{ListWish, Request},
+    port::{ListParams, Request},
 };
 
 #[test]
@@ -56,7 +56,7 @@ fn persistent_fault_lasts_until_cleared() {
     let list = (Kind::Pods, Verb::List);
     world.set_fault(list.0, list.1, Some(Fault::throttled_for(3)));
     world.fail_next(list.0, list.1, Fault::unavailable());
-    let failures = [(); 3].map(|()| world.listing(FLEET, ListWish::default()).err());
+    let failures = [(); 3].map(|()| world.listing(FLEET, ListParams::default()).err());
     let expected = [Failure::Server(503), Failure::Throttled, Failure::Throttled];
     assert_eq!(
         failures,
@@ -65,7 +65,7 @@ fn persistent_fault_lasts_until_cleared() {
     );
     create(&mut world, "a");
     world.set_fault(list.0, list.1, None);
-    assert!(world.listing(FLEET, ListWish::default()).is_ok());
+    assert!(world.listing(FLEET, ListParams::default()).is_ok());
 }
 
 #[test]

@@ -39,7 +39,7 @@ fn pod_deleted_during_restart_delay_is_not_restarted() {
     world
         .restart_container("a", &exit, Span::seconds(10))
         .expect("the object exists");
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     advance_ms(&mut world, 5_000);
     assert!(world.pod("a").is_none());
     let gone = world.restart_container("a", &exit, Span::seconds(10));

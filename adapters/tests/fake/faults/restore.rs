@@ -5,7 +5,7 @@ use super::{node, state};
 use evenkeel::{
     core::Uid,
     fake::{World, WorldConfig},
-    port::{LeaseRequest, ListWish},
+    port::{LeaseRequest, ListParams},
 };
 
 fn names(world: &World) -> Vec<&str> {
@@ -16,7 +16,7 @@ fn names(world: &World) -> Vec<&str> {
 fn restore_discards_changes_after_backup() {
     let mut world = running("a");
     let backup = world.revision();
-    let listing = world.listing(FLEET, ListWish::default()).expect("listed");
+    let listing = world.listing(FLEET, ListParams::default()).expect("listed");
     for index in 0..5 {
         create(&mut world, &format!("b{index}"));
     }
@@ -39,7 +39,7 @@ fn restore_discards_changes_after_backup() {
         [],
         "a watch from a future revision is silent until that revision is reached"
     );
-    let again = world.listing(FLEET, ListWish::default()).expect("listed");
+    let again = world.listing(FLEET, ListParams::default()).expect("listed");
     assert!(again.revision > listing.revision && again.revision.get() < last);
     advance_ms(&mut world, 10_000);
     assert_eq!(phase(&world, "a"), "Running", "its kubelet noticed nothing");
@@ -63,7 +63,7 @@ fn kubelets_report_actual_state_after_restore() {
     let backup = world.revision();
     world.kill_container("fails", 3, None).expect("killed");
     world.delete_by_force("forced").expect("deleted");
-    world.delete_as_stranger("stops").expect("deleted");
+    world.delete_as_other_client("stops").expect("deleted");
     let mut early = world.clone();
     advance_ms(&mut world, 10_000);
     assert_eq!(names(&world), ["fails", "starts"]);
@@ -157,7 +157,7 @@ fn owners_and_uids_are_restored() {
     let mut world = world();
     let driver = create(&mut world, "driver").metadata.uid.clone();
     let text = owned(&manifest("a"), &[&driver]);
-    world.create_as_stranger(&text).expect("created");
+    world.create_as_other_client(&text).expect("created");
     advance_ms(&mut world, 10_000);
     let backup = world.revision();
     world.delete_by_force("driver").expect("deleted");

@@ -57,7 +57,7 @@ fn held_pod_does_not_block_other_pods() {
     advance_ms(&mut world, 10_000);
     assert_eq!(phase(&world, "a"), "Running");
     world.hold_scheduling("a");
-    world.delete_as_stranger("a").expect("deleted");
+    world.delete_as_other_client("a").expect("deleted");
     advance_ms(&mut world, 60_000);
     assert!(
         world.pod("a").is_none(),

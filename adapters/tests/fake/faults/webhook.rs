@@ -8,7 +8,7 @@ use evenkeel::{
     },
     core::input::Outcome,
     fake::{Quota, Sidecar, Webhook},
-    port::ListWish,
+    port::ListParams,
 };
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -48,7 +48,7 @@ fn webhook_mutates_every_created_pod() {
     assert_eq!(pod.metadata.owner_references, [owner]);
     advance_ms(&mut world, 10_000);
     assert_eq!(phase(&world, "a"), "Running");
-    let listing = world.listing(FLEET, ListWish::default()).expect("listed");
+    let listing = world.listing(FLEET, ListParams::default()).expect("listed");
     assert_eq!(
         listing.pods.len(),
         1,
@@ -63,7 +63,9 @@ fn webhook_mutates_every_created_pod() {
 fn webhook_additions_are_validated() {
     let mut world = world();
     world.set_webhook(Some(Webhook::with_sidecar("Not A Name")));
-    let refused = world.create_as_stranger(&manifest("a")).expect_err("422");
+    let refused = world
+        .create_as_other_client(&manifest("a"))
+        .expect_err("422");
     assert_eq!((refused.code, &*refused.reason), (422, "Invalid"));
     world.set_webhook(Some(Webhook::with_sidecar("main")));
     let pod = create(&mut world, "a");
@@ -81,7 +83,7 @@ fn webhook_additions_are_validated() {
     }));
     let text = r#"{"metadata": {"name": "b"}, "spec": {"containers": [
         {"name": "main", "image": "i", "resources": {"requests": {"memory": "1Gi"}}}]}}"#;
-    let refused = world.create_as_stranger(text).expect_err("403");
+    let refused = world.create_as_other_client(text).expect_err("403");
     let message = r#"pods "b" is forbidden: failed quota: mem: must specify requests.memory for: istio-proxy"#;
     assert_eq!((refused.code, &*refused.message), (403, message));
 }

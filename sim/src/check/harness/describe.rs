@@ -2,7 +2,7 @@
 
 use evenkeel::core::{
     Input,
-    input::{LeaseNews, Outcome, PodView, WatchEvent},
+    input::{LeaseResult, Outcome, PodView, WatchEvent},
 };
 use serde::Serialize;
 
@@ -23,7 +23,7 @@ pub(super) fn describe_input(input: &Input) -> String {
         Input::Desired(_) => "engine changed the desired state".to_owned(),
         Input::Engine(report) => format!("engine: {report:?}"),
         Input::Lease(event) => match event {
-            LeaseNews::Held { incarnation, .. } => {
+            LeaseResult::Held { incarnation, .. } => {
                 format!("lease: held, incarnation {incarnation}")
             }
             event => format!("lease: {event:?}"),

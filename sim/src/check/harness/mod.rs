@@ -15,8 +15,8 @@ use crate::invariants::properties;
 use evenkeel::core::{
     ActionId, Config, Controller, ExecutorId, Group, Input, Name, Output, RequestId, Revision,
     Span, Time,
-    input::{LeaseNews, Listing, Memory, MemoryView, PodView, WatchEvent},
-    output::{Action, LeaseWish, Notice},
+    input::{Checkpoint, LeaseResult, Listing, MemoryView, PodView, WatchEvent},
+    output::{Action, LeaseOperation, Notice},
 };
 use serde::Serialize;
 use std::collections::{BTreeMap, VecDeque};
@@ -154,12 +154,12 @@ impl Harness {
     pub fn start(
         &mut self,
         incarnation: u32,
-        memory: Memory,
+        memory: Checkpoint,
         first: Vec<PodView>,
     ) -> Result<(), Livelock> {
         let (lists, watches) = (self.observed.list, self.observed.watch);
         let until = Time::NEVER;
-        self.send(Input::Lease(LeaseNews::Held {
+        self.send(Input::Lease(LeaseResult::Held {
             incarnation,
             until,
             memory,
@@ -173,10 +173,10 @@ impl Harness {
 
     /// Replaces the controller with a new one, discarding all in-memory state. Returns the state
     /// stored in the lease, which the caller may pass to `start`.
-    pub fn crash(&mut self) -> Memory {
+    pub fn crash(&mut self) -> Checkpoint {
         // Advance the controller's clock so that the ages in the stored state are current.
         self.send(Input::Wake);
-        let memory = self.controller.memory();
+        let memory = self.controller.checkpoint();
         self.responses.clear();
         self.withheld.clear();
         self.pending_list = None;
@@ -347,16 +347,16 @@ impl Harness {
     /// Simulates another controller taking over the lease.
     pub fn lose_lease(&mut self) -> Result<(), Livelock> {
         self.lease_lost = true;
-        self.send_and_settle(Input::Lease(LeaseNews::Lost))
+        self.send_and_settle(Input::Lease(LeaseResult::Lost))
     }
 
     /// Gives the lease back to the controller as a new incarnation.
     pub fn win_lease(&mut self) -> Result<(), Livelock> {
         self.lease_lost = false;
-        let event = LeaseNews::Held {
+        let event = LeaseResult::Held {
             incarnation: self.incarnation() + 1,
             until: Time::NEVER,
-            memory: Memory::default(),
+            memory: Checkpoint::default(),
         };
         self.send_and_settle(Input::Lease(event))
     }
@@ -432,19 +432,19 @@ impl Harness {
     }
 
     /// Queues the simulated response. Ignores `Take`, and every request while the lease is lost.
-    fn simulate_lease_response(&mut self, request: LeaseWish) {
+    fn simulate_lease_response(&mut self, request: LeaseOperation) {
         if self.lease_lost {
             return;
         }
         match request {
-            LeaseWish::Take => {}
-            LeaseWish::Renew { .. } => {
+            LeaseOperation::Take => {}
+            LeaseOperation::Renew { .. } => {
                 let until = Time::NEVER;
                 self.responses
-                    .push_back(Input::Lease(LeaseNews::Renewed { until }));
+                    .push_back(Input::Lease(LeaseResult::Renewed { until }));
             }
-            LeaseWish::GiveUp | LeaseWish::Remove => {
-                self.responses.push_back(Input::Lease(LeaseNews::Gone));
+            LeaseOperation::GiveUp | LeaseOperation::Remove => {
+                self.responses.push_back(Input::Lease(LeaseResult::Gone));
             }
         }
     }
@@ -542,7 +542,7 @@ impl Harness {
                 template,
                 claims,
             } => {
-                let avoided_nodes = self.controller.snapshot().nodes_left_out();
+                let avoided_nodes = self.controller.snapshot().excluded_nodes();
                 observed
                     .avoid
                     .extend(avoided_nodes.map(|(node, _)| node.to_string()));

@@ -5,7 +5,7 @@ use super::{FLEET, Stage, helpers::*};
 use evenkeel::{
     api::labels,
     core::input::{Listing, Outcome, Refusal},
-    port::{ListWish, Request},
+    port::{ListParams, Request},
 };
 use futures::{StreamExt, stream};
 use serde_json::{Value, json};
@@ -52,9 +52,9 @@ async fn delete_claim(stage: &dyn Stage, number: u32) -> Outcome {
 }
 
 async fn list_with_claims(stage: &dyn Stage) -> Listing {
-    let options = ListWish {
+    let options = ListParams {
         claims: true,
-        ..ListWish::default()
+        ..ListParams::default()
     };
     stage.cluster().list(options).await.expect("a list")
 }

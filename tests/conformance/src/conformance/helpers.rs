@@ -8,7 +8,7 @@ use evenkeel::{
         input::{Listing, Outcome, PodView, WatchEvent},
         types::ExecutorId,
     },
-    port::{ListWish, Request},
+    port::{ListParams, Request},
 };
 use futures::{StreamExt, stream::BoxStream};
 use serde_json::{Value, json};
@@ -96,7 +96,7 @@ pub(super) async fn mark_finished(stage: &dyn Stage, sequence: u32, uid: &Uid) -
 pub(super) async fn list(stage: &dyn Stage) -> Listing {
     stage
         .cluster()
-        .list(ListWish::default())
+        .list(ListParams::default())
         .await
         .expect("a list")
 }

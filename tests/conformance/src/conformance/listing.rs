@@ -3,7 +3,7 @@
 use super::{FLEET, Stage, helpers::*};
 use evenkeel::api::labels;
 use evenkeel::core::input::Phase;
-use evenkeel::port::ListWish;
+use evenkeel::port::ListParams;
 use futures::{StreamExt, stream};
 use serde_json::json;
 use std::time::Duration;
@@ -38,7 +38,7 @@ pub(super) async fn only_the_fleets_own_pods_are_listed(stage: &dyn Stage) {
     );
     let others = stage
         .cluster_of("other")
-        .list(ListWish::default())
+        .list(ListParams::default())
         .await
         .expect("a list");
     assert_eq!(names(&others), ["other-exec-1-1"]);
@@ -51,9 +51,9 @@ pub(super) async fn finished_pods_are_listed_only_with_all(stage: &dyn Stage) {
     assert_eq!(names(&list(stage).await), [name(2)]);
     let all = stage
         .cluster()
-        .list(ListWish {
+        .list(ListParams {
             all: true,
-            ..ListWish::default()
+            ..ListParams::default()
         })
         .await
         .expect("a list");

@@ -3,7 +3,7 @@
 use super::{Stage, helpers::*};
 use evenkeel::{
     core::input::{Failure, Outcome, Refusal, WatchEnd, WatchEvent},
-    port::{LeaseError, LeaseRequest, ListWish},
+    port::{LeaseError, LeaseRequest, ListParams},
 };
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ pub(super) async fn requests_to_unreachable_server_are_not_sent(stage: &dyn Stag
     assert_eq!(delete(stage, 1, Some(&uid), None).await, not_sent());
     assert_eq!(mark_finished(stage, 1, &uid).await, not_sent());
     assert_eq!(
-        cluster.list(ListWish::default()).await,
+        cluster.list(ListParams::default()).await,
         Err(Failure::Unreachable)
     );
     assert_eq!(

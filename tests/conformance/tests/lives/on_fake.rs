@@ -5,7 +5,7 @@ use evenkeel::{
     api::pod::{ContainerState, Pod},
     core::{Name, Span, ends::TABLE},
     fake::{
-        DeleteOptions, Disruption, Exit, Patch, Rejection, Resize, StartTrouble, Weather, World,
+        DeleteOptions, Disruption, Exit, FaultProfile, Patch, Rejection, Resize, StartFault, World,
         WorldConfig,
     },
 };
@@ -46,7 +46,7 @@ const SCRIPTS: &[(&str, Script)] = &[
         fail_start_as(world, pod, "command_not_started");
     }),
     ("config-map-missing", |world, pod| {
-        world.set_start_trouble(Some(StartTrouble::ContainerConfig));
+        world.set_start_fault(Some(StartFault::ContainerConfig));
         advance(world, 20);
         world.heal_starts();
         run_then_exit(world, pod, Exit::with_code(0));
@@ -70,7 +70,7 @@ const SCRIPTS: &[(&str, Script)] = &[
         delete(world, pod, None);
     }),
     ("delete-while-it-pulls", |world, pod| {
-        world.set_start_trouble(Some(StartTrouble::ImagePull { tries: None }));
+        world.set_start_fault(Some(StartFault::ImagePull { tries: None }));
         advance(world, 5);
         delete(world, pod, None);
     }),
@@ -131,15 +131,15 @@ const SCRIPTS: &[(&str, Script)] = &[
         run_then_exit(world, pod, Exit::with_code(0))
     }),
     ("image-missing", |world, pod| {
-        world.set_start_trouble(Some(StartTrouble::ImagePull { tries: None }));
+        world.set_start_fault(Some(StartFault::ImagePull { tries: None }));
         advance(world, 11);
         delete(world, pod, None);
     }),
     ("image-name-invalid", |world, _| {
-        world.set_start_trouble(Some(StartTrouble::ImageName));
+        world.set_start_fault(Some(StartFault::ImageName));
     }),
     ("key-missing", |world, _| {
-        world.set_start_trouble(Some(StartTrouble::ContainerConfig));
+        world.set_start_fault(Some(StartFault::ContainerConfig));
     }),
     ("killed", |world, pod| {
         run_then_exit(world, pod, Exit::with_code(137))
@@ -237,7 +237,7 @@ const SCRIPTS: &[(&str, Script)] = &[
         run_then_exit(world, pod, Exit::with_code(1));
     }),
     ("registry-away", |world, _| {
-        world.set_start_trouble(Some(StartTrouble::ImagePull { tries: None }));
+        world.set_start_fault(Some(StartFault::ImagePull { tries: None }));
         advance(world, 5);
     }),
     ("rejected-by-affinity", |world, pod| {
@@ -256,7 +256,7 @@ const SCRIPTS: &[(&str, Script)] = &[
         let container = json!({"name": "filler", "image": "busybox:1", "resources": resources});
         let spec = json!({"containers": [container], "restartPolicy": "Never"});
         let filler = json!({"metadata": {"name": "filler"}, "spec": spec});
-        let created = world.create_as_stranger(&filler.to_string());
+        let created = world.create_as_other_client(&filler.to_string());
         created.expect("the filler pod is created");
         advance(world, 20);
         resize(world, pod, 40 << 30);
@@ -268,7 +268,7 @@ const SCRIPTS: &[(&str, Script)] = &[
         resize(world, pod, 48 << 20);
     }),
     ("root-refused", |world, _| {
-        world.set_start_trouble(Some(StartTrouble::ContainerConfig));
+        world.set_start_fault(Some(StartFault::ContainerConfig));
     }),
     ("secret-missing", |world, pod| {
         run_then_exit(world, pod, Exit::with_code(0));
@@ -444,14 +444,16 @@ fn fake_reproduces_the_recorded_traces() {
                 .iter()
                 .map(|step| describe(&trace.pod_at(name, step), step.gone)),
         );
-        let mut world = World::new(WorldConfig {
-            stop_exit_code: stop_exit_code(trace),
-            weather: Weather {
+        let mut world = World::new(
+            WorldConfig {
+                stop_exit_code: stop_exit_code(trace),
+                ..WorldConfig::default()
+            }
+            .with_fault_profile(FaultProfile {
                 nodes: 1,
-                ..Weather::default()
-            },
-            ..WorldConfig::default()
-        });
+                ..FaultProfile::default()
+            }),
+        );
         let mut pod = trace.pod.clone();
         pod["metadata"]["name"] = (*name).into();
         let spec = pod["spec"].as_object_mut().expect("a spec");
@@ -460,7 +462,7 @@ fn fake_reproduces_the_recorded_traces() {
         if spec.get("nodeSelector") == Some(&json!({"example.com/kind": "one"})) {
             spec.remove("nodeSelector");
         }
-        let created = world.create_as_stranger(&pod.to_string());
+        let created = world.create_as_other_client(&pod.to_string());
         created.unwrap_or_else(|refused| panic!("{name}: {refused:?}"));
         script(&mut world, name);
         advance(&mut world, 120);

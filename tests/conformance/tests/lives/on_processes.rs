@@ -9,7 +9,7 @@ use super::outcomes::{FLEET, id, outcome};
 use evenkeel::{
     PodTemplate,
     core::input::Outcome,
-    port::{Cluster, ListWish, Request},
+    port::{Cluster, ListParams, Request},
     process::ProcessCluster,
 };
 use evenkeel_conformance::traces::{self, PodTrace, Step};
@@ -94,9 +94,10 @@ fn pod(trace: &PodTrace) -> Option<Value> {
         argv.splice(0..0, ignore_term.cloned());
     }
     let template = PodTemplate::from_value(pod.clone()).ok()?;
-    let fully_supported = ProcessCluster::ignores(&template).is_empty();
+    let fully_supported = ProcessCluster::ignored_fields(&template).is_empty();
     let has_program = |item: &str| !item.starts_with("spec.");
-    let runnable = ProcessCluster::lacks(&template).is_none_or(|reason| has_program(&reason));
+    let runnable =
+        ProcessCluster::start_problem(&template).is_none_or(|reason| has_program(&reason));
     pod["metadata"]["name"] = json!(id().pod_name(FLEET));
     (fully_supported && runnable).then_some(pod)
 }
@@ -128,10 +129,10 @@ impl Driver {
         let startup = async {
             let cluster = ProcessCluster::open(state, FLEET).expect("a usable state directory");
             // The previous driver may still be shutting down.
-            while cluster.kept_by().is_some() {
+            while cluster.lease_blocker().is_some() {
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
-            let listing = cluster.list(ListWish::default()).await;
+            let listing = cluster.list(ListParams::default()).await;
             (cluster, listing.expect("a list").revision.0.get())
         };
         let (cluster, since) = runtime.block_on(startup);

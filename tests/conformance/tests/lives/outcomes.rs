@@ -15,13 +15,13 @@ use evenkeel::{
     core::{
         Controller, ExecutorId, Input, Output, RequestId, Time, ends,
         input::{
-            ContainerView, DesiredChange, EngineReport, GroupWish, LeaseNews, Listing, Memory,
-            PodView, WatchEvent,
+            Checkpoint, ContainerView, DesiredChange, DesiredGroup, EngineReport, LeaseResult,
+            Listing, PodView, WatchEvent,
         },
         output::Notice,
         plan::Class,
     },
-    shell::Said,
+    shell::ReasonSummary,
 };
 use evenkeel_conformance::traces::{self, PodTrace, Step, TIMESTAMP};
 use serde_json::json;
@@ -68,12 +68,12 @@ impl Reader {
             reported: Vec::new(),
             ends: Vec::new(),
         };
-        reader.handle(Input::Lease(LeaseNews::Held {
+        reader.handle(Input::Lease(LeaseResult::Held {
             incarnation: 2,
             until: Time(1 << 40),
-            memory: Memory::default(),
+            memory: Checkpoint::default(),
         }));
-        let spec = GroupWish {
+        let spec = DesiredGroup {
             target: 1,
             maximum: None,
             template: 7,
@@ -244,7 +244,7 @@ const NORMAL: [&str; 6] = [
 
 /// Returns the explanation for an executor that is not running, if there is one. Like the shell,
 /// this uses the pod's status first and its Events otherwise.
-fn explanation(trace: &PodTrace) -> Option<Said> {
+fn explanation(trace: &PodTrace) -> Option<ReasonSummary> {
     let name = id().pod_name(FLEET);
     let (mut known, mut pending, mut runs, mut failed) = (Known::default(), None, false, false);
     for step in &trace.steps {
@@ -271,7 +271,7 @@ fn explanation(trace: &PodTrace) -> Option<Said> {
         })
         .collect();
     let message = pending.or_else(|| of_events(&name, &events))?.says;
-    Some(Said {
+    Some(ReasonSummary {
         executors: 1,
         failed,
         says: message,
@@ -323,7 +323,7 @@ fn each_termination_kind_lists_its_traces() {
     }
     for end in ends::TABLE {
         let ended = traces_by_end.remove(end.name).unwrap_or_default();
-        assert_eq!(end.lives, ended, "{}", end.name);
+        assert_eq!(end.recorded_traces(), ended, "{}", end.name);
     }
 }
 

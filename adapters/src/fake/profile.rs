@@ -15,7 +15,7 @@ use std::{fmt, str::FromStr};
 /// 1.5 times its value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Weather {
+pub struct FaultProfile {
     /// The random seed. Default 1.
     pub seed: u64,
     /// The number of nodes. Default 10.
@@ -71,7 +71,7 @@ pub struct Weather {
     pub expiries: Rate,
 }
 
-impl Default for Weather {
+impl Default for FaultProfile {
     fn default() -> Self {
         Self {
             seed: 1,
@@ -147,21 +147,21 @@ impl Rate {
 /// The error for text that is not a valid rate, duration or quantity.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{text:?} is not a valid {expected}")]
-pub struct NotUnderstood {
+pub struct ParseValueError {
     text: String,
     expected: &'static str,
 }
 
 impl FromStr for Rate {
-    type Err = NotUnderstood;
+    type Err = ParseValueError;
 
-    fn from_str(text: &str) -> Result<Self, NotUnderstood> {
+    fn from_str(text: &str) -> Result<Self, ParseValueError> {
         let rate = text.split_once('/').and_then(|(count, per)| {
             let count = count.trim().parse().ok()?;
             let (_, per) = Self::UNITS.into_iter().find(|unit| unit.0 == per.trim())?;
             Some(Self { count, per })
         });
-        rate.ok_or_else(|| NotUnderstood {
+        rate.ok_or_else(|| ParseValueError {
             text: text.to_owned(),
             expected: "rate; use a whole number per s, min or h, such as 2/min",
         })
@@ -229,7 +229,7 @@ fn scalar_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::
 
 /// Serde helpers for quantities.
 mod amount {
-    use super::{NotUnderstood, Quantity, scalar_text};
+    use super::{ParseValueError, Quantity, scalar_text};
     use serde::{Deserializer, Serializer, de::Error as _};
 
     pub fn serialize<S: Serializer>(quantity: &Quantity, serializer: S) -> Result<S::Ok, S::Error> {
@@ -244,14 +244,14 @@ mod amount {
             .ok_or_else(|| {
                 let expected =
                     "quantity; use a number with an optional unit, such as 500m, 2 or 1Gi";
-                D::Error::custom(NotUnderstood { text, expected })
+                D::Error::custom(ParseValueError { text, expected })
             })
     }
 }
 
 /// Serde helpers for durations.
 mod span {
-    use super::{NotUnderstood, scalar_text};
+    use super::{ParseValueError, scalar_text};
     use evenkeel_core::Span;
     use serde::{Deserializer, Serializer, de::Error as _};
 
@@ -274,7 +274,7 @@ mod span {
         let span = span.or_else(|| (text == "0").then_some(0));
         span.map(Span).ok_or_else(|| {
             let expected = "duration; use a whole number followed by ms, s, m or h, such as 90s";
-            D::Error::custom(NotUnderstood { text, expected })
+            D::Error::custom(ParseValueError { text, expected })
         })
     }
 }
@@ -287,15 +287,18 @@ mod tests {
     fn settings_parse_and_round_trip() {
         let text = r#"{"seed": 7, "crash_rate": "2/min", "node_loss": "1/h", "start": "500ms", "node_return": "10m",
             "node_cpu": 4, "node_memory": "8Gi", "pull_errors": 5, "stop": 0}"#;
-        let weather: Weather = serde_json::from_str(text).expect("valid settings");
-        assert_eq!(weather.crash_rate, Rate::per_minute(2));
-        assert_eq!(weather.node_loss, Rate::per_hour(1));
-        assert_eq!(weather.start, Span(500));
-        assert_eq!(weather.node_return, Span::seconds(600));
-        assert_eq!(weather.node_cpu, Quantity::units(4));
-        assert_eq!((weather.nodes, weather.stop), (10, Span(0)));
-        let json = serde_json::to_string(&weather).expect("text");
-        assert_eq!(serde_json::from_str::<Weather>(&json).ok(), Some(weather));
+        let profile: FaultProfile = serde_json::from_str(text).expect("valid settings");
+        assert_eq!(profile.crash_rate, Rate::per_minute(2));
+        assert_eq!(profile.node_loss, Rate::per_hour(1));
+        assert_eq!(profile.start, Span(500));
+        assert_eq!(profile.node_return, Span::seconds(600));
+        assert_eq!(profile.node_cpu, Quantity::units(4));
+        assert_eq!((profile.nodes, profile.stop), (10, Span(0)));
+        let json = serde_json::to_string(&profile).expect("text");
+        assert_eq!(
+            serde_json::from_str::<FaultProfile>(&json).ok(),
+            Some(profile)
+        );
     }
 
     #[test]
@@ -312,7 +315,10 @@ mod tests {
             r#"{"node_cpu": "-1"}"#,
             r#"{"start": 5}"#,
         ] {
-            assert!(serde_json::from_str::<Weather>(text).is_err(), "{text}");
+            assert!(
+                serde_json::from_str::<FaultProfile>(text).is_err(),
+                "{text}"
+            );
         }
     }
 }
