@@ -159,7 +159,11 @@ fn dependencies_point_inwards() {
         dependencies_of("evenkeel"),
         ["evenkeel-api", "evenkeel-core"]
     );
-    assert_eq!(dependencies_of("evenkeel-cli"), ["evenkeel"]);
+    assert_eq!(dependencies_of("evenkeel-import"), ["evenkeel"]);
+    assert_eq!(
+        dependencies_of("evenkeel-cli"),
+        ["evenkeel", "evenkeel-import"]
+    );
     assert_eq!(dependencies_of("evenkeel-sim"), ["evenkeel"]);
 }
 

@@ -19,7 +19,6 @@ mod report;
 mod run;
 mod runtime;
 mod show;
-mod spark;
 mod stdio;
 mod validate;
 

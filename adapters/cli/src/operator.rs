@@ -6,13 +6,13 @@ use crate::{
     print,
     run::{bind, metrics::Metrics, serve},
     runtime::runtime,
-    spark::document::Document,
 };
 use evenkeel::{
     kube::KubeCluster,
     operator::{self, OperatorError, Options},
     template::FieldPath,
 };
+use evenkeel_import::Document;
 use std::net::SocketAddr;
 use tokio::signal::unix::{SignalKind, signal};
 

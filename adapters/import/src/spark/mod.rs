@@ -11,7 +11,7 @@ mod table;
 pub mod units;
 mod volumes;
 
-use crate::import::{Application, Generated, append_comments};
+use crate::{Application, Generated, append_comments};
 pub use conf::ImportError;
 use conf::{Conf, Outcome};
 use evenkeel::api::waits::one_line;

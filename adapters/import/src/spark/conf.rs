@@ -31,8 +31,9 @@ const DEPRECATED: [(&str, &str); 3] = [
 ];
 
 /// An error for input that cannot be imported, such as a setting that Spark would reject.
-#[derive(Debug, PartialEq, Eq)]
-pub struct ImportError(pub String);
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct ImportError(pub(crate) String);
 
 impl Conf {
     /// Collects the settings. A later setting overrides an earlier one with the same key.

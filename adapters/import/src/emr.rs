@@ -135,7 +135,7 @@ fn read_livy_batch(root: &Field<'_>, name: &str, application: &mut Application) 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::import::input;
+    use crate::input;
     use serde_json::{Value, json};
 
     fn parse(document: &Value, name: &str) -> Option<Application> {

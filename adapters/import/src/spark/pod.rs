@@ -82,7 +82,7 @@ fn load_template(conf: &Conf) -> Result<Option<Value>, ImportError> {
         }
     };
     let invalid = |message: &str| conf.invalid(FILE, message);
-    let parsed = crate::import::parse_template_file(&text, file);
+    let parsed = crate::parse_template_file(&text, file);
     let (value, unknown) = parsed.map_err(|message| invalid(&message))?;
     if !unknown.is_empty() {
         let fields = unknown.join(", ");

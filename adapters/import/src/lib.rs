@@ -1,5 +1,7 @@
-//! `evenkeel import`: generates a fleet file from another tool's description of executors. The
-//! format is detected from the content.
+//! Generates a fleet file from another tool's description of executors. The format is detected
+//! from the content.
+//!
+//! This crate implements `evenkeel import`, and is not a stable API.
 
 mod apache;
 mod content;
@@ -13,29 +15,24 @@ mod placeholders;
 mod pods;
 mod ray;
 mod resource;
+mod spark;
 mod submit;
 mod template;
 mod workloads;
 
-use crate::{
-    args::{ImportArgs, OutputArgs, SparkArgs},
-    exit::{CliError, Exit},
-    print,
-    spark::{self, ImportError, Setting},
-};
+pub use spark::{ImportError, document::Document, keys_table as spark_keys_table};
+
 use content::Content;
 use evenkeel::{api::waits::one_line, file, template::object};
 use input::Omissions;
 use serde_json::Value;
-use std::{
-    fs::{OpenOptions, Permissions},
-    io::{self, Read, Write},
-    os::unix::fs::{OpenOptionsExt, PermissionsExt},
-    path::Path,
-};
+use spark::Setting;
 
 /// A generated fleet file, and the input that it does not cover.
+#[derive(Debug)]
+#[non_exhaustive]
 pub struct Generated {
+    /// The file, as YAML.
     pub text: String,
     /// Warnings about likely mistakes.
     pub warnings: Vec<String>,
@@ -46,7 +43,7 @@ pub struct Generated {
 impl Generated {
     /// Validates the generated text, so that an invalid fleet file is never written, and
     /// reports the placeholders and the mistakes in its pod templates.
-    pub fn new(
+    fn new(
         mut text: String,
         name: &str,
         mut unsupported: Vec<(String, String)>,
@@ -91,11 +88,17 @@ impl Generated {
             unsupported,
         })
     }
+
+    /// Puts the warnings about the input before those about the generated file.
+    fn with_input_warnings(mut self, warnings: Vec<String>) -> Self {
+        self.warnings.splice(..0, warnings);
+        self
+    }
 }
 
 /// A Spark application, independent of the format that it was read from.
 #[derive(Debug, Default)]
-pub struct Application {
+pub(crate) struct Application {
     pub settings: Vec<Setting>,
     /// The pod template, which the settings override.
     pub template: Option<Value>,
@@ -119,125 +122,85 @@ impl From<Vec<Setting>> for Application {
     }
 }
 
-/// Runs `evenkeel import`.
-pub fn import(args: &ImportArgs) -> Result<Exit, CliError> {
-    let (name, text) = read(&args.file)?;
+/// Generates a fleet file from `text`, whose format is detected. `name` identifies the input in
+/// messages, and `set` overrides its Spark settings.
+///
+/// # Errors
+/// The format is not recognized, or the input does not describe a valid fleet.
+pub fn import(text: &str, name: &str, set: &[(String, String)]) -> Result<Generated, ImportError> {
     let mut warnings = Vec::new();
-    let generated = match content::detect(&text, &name, &mut warnings)? {
-        Content::Spark(application) => spark::generate(application, &args.set, &name, false),
-        Content::Pods(..) if !args.set.is_empty() => Err(ImportError(format!(
-            "{name}: --set only applies to Spark settings, and this file has none"
-        ))),
-        Content::Pods(objects, rest) => pods::generate(&objects, &rest, &name),
-        // All settings may come from the command line.
-        Content::Unrecognized(settings, _) if settings.is_empty() && !args.set.is_empty() => {
-            spark::generate(Application::default(), &args.set, &name, false)
-        }
-        Content::Unrecognized(_, error) => Err(error),
-    };
-    let generated = match args.resource {
-        true => resource::convert(generated?, &name)?,
-        false => generated?,
-    };
-    finish(&generated, &warnings, &args.to)
+    let generated = generate(text, name, set, &mut warnings)?;
+    Ok(generated.with_input_warnings(warnings))
 }
 
-/// Runs `evenkeel import-spark`.
-pub fn import_spark(args: &SparkArgs) -> Result<Exit, CliError> {
-    // clap requires either a file or `--keys`.
-    let Some(path) = args.conf.as_ref().filter(|_| !args.keys) else {
-        return write_output(&spark::keys_table(), &args.to);
-    };
-    let (name, text) = read(path)?;
+/// Like [`import`], but generates a Fleet resource for the operator.
+///
+/// # Errors
+/// [`import`] fails, or the fleet cannot be expressed as a resource.
+pub fn import_as_resource(
+    text: &str,
+    name: &str,
+    set: &[(String, String)],
+) -> Result<Generated, ImportError> {
     let mut warnings = Vec::new();
-    let application = match content::detect(&text, &name, &mut warnings)? {
+    let generated = resource::convert(generate(text, name, set, &mut warnings)?, name)?;
+    Ok(generated.with_input_warnings(warnings))
+}
+
+/// Like [`import`], but accepts only Spark applications. With `keep_ramp`, the fleet creates
+/// executors in Spark's fixed batches.
+///
+/// # Errors
+/// The input is not a Spark application, or does not describe a valid fleet.
+pub fn import_spark(
+    text: &str,
+    name: &str,
+    set: &[(String, String)],
+    keep_ramp: bool,
+) -> Result<Generated, ImportError> {
+    let mut warnings = Vec::new();
+    let application = match content::detect(text, name, &mut warnings)? {
         Content::Spark(application) => application,
         // All Spark settings may come from the command line.
-        Content::Unrecognized(settings, _) if !args.set.is_empty() => settings.into(),
-        Content::Unrecognized(_, error) => return Err(error.into()),
+        Content::Unrecognized(settings, _) if !set.is_empty() => settings.into(),
+        Content::Unrecognized(_, error) => return Err(error),
         Content::Pods(objects, _) => {
             let kind = objects.first().map_or("", |object| object.kind.as_str());
             let message = "not a Spark application; use `evenkeel import`";
-            return Err(ImportError(format!("{name}: this is a {kind}, {message}")).into());
+            return Err(ImportError(format!("{name}: this is a {kind}, {message}")));
         }
     };
-    let generated = spark::generate(application, &args.set, &name, args.keep_ramp)?;
-    finish(&generated, &warnings, &args.to)
+    let generated = spark::generate(application, set, name, keep_ramp)?;
+    Ok(generated.with_input_warnings(warnings))
 }
 
-/// Writes the fleet file, then prints the warnings and the items that were not carried over.
-fn finish(
-    generated: &Generated,
-    input_warnings: &[String],
-    output: &OutputArgs,
-) -> Result<Exit, CliError> {
-    let result = write_output(&generated.text, output)?;
-    for warning in input_warnings.iter().chain(&generated.warnings) {
-        print::warning(warning);
-    }
-    for (key, reason) in &generated.unsupported {
-        print::info(&format!("not carried over: {key}: {reason}"));
-    }
-    Ok(match result {
-        Exit::Success if !generated.unsupported.is_empty() => Exit::Failed,
-        result => result,
-    })
-}
-
-impl From<ImportError> for CliError {
-    fn from(ImportError(message): ImportError) -> Self {
-        message.into()
-    }
-}
-
-/// Reads a file, or standard input for `-`. Returns its display name and its text.
-fn read(path: &Path) -> Result<(String, String), CliError> {
-    if path == Path::new("-") {
-        let name = "standard input";
-        let mut bytes = Vec::new();
-        let read = io::stdin().read_to_end(&mut bytes);
-        read.map_err(|error| format!("cannot read {name}: {error}"))?;
-        return Ok((name.to_owned(), file::decoded(bytes, name)?));
-    }
-    Ok((path.display().to_string(), file::text(path)?))
-}
-
-/// Writes the text to the output file, or to standard output if there is none or it is `-`.
-fn write_output(text: &str, output: &OutputArgs) -> Result<Exit, CliError> {
-    let Some(path) = output
-        .output
-        .as_deref()
-        .filter(|path| *path != Path::new("-"))
-    else {
-        return Ok(print::text(text));
-    };
-    let mut options = OpenOptions::new();
-    // Make the file private, because the imported input may contain passwords.
-    let options = options.write(true).create(true).truncate(true).mode(0o600);
-    let file = options.create_new(!output.force).open(path);
-    let result = file.and_then(|mut file| {
-        if file.metadata()?.is_file() {
-            file.set_permissions(Permissions::from_mode(0o600))?;
+fn generate(
+    text: &str,
+    name: &str,
+    set: &[(String, String)],
+    warnings: &mut Vec<String>,
+) -> Result<Generated, ImportError> {
+    match content::detect(text, name, warnings)? {
+        Content::Spark(application) => spark::generate(application, set, name, false),
+        Content::Pods(..) if !set.is_empty() => Err(ImportError(format!(
+            "{name}: --set only applies to Spark settings, and this file has none"
+        ))),
+        Content::Pods(objects, rest) => pods::generate(&objects, &rest, name),
+        // All settings may come from the command line.
+        Content::Unrecognized(settings, _) if settings.is_empty() && !set.is_empty() => {
+            spark::generate(Application::default(), set, name, false)
         }
-        file.write_all(text.as_bytes())
-    });
-    let message = match result {
-        Ok(()) => return Ok(Exit::Success),
-        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-            "the file already exists; choose another file or pass --force".to_owned()
-        }
-        Err(error) => format!("cannot write the file: {error}"),
-    };
-    Err(format!("{}: {message}", path.display()).into())
+        Content::Unrecognized(_, error) => Err(error),
+    }
 }
 
 /// Returns the items of a JSON array, or nothing if the value is not an array.
-pub fn items(list: &Value) -> &[Value] {
+fn items(list: &Value) -> &[Value] {
     list.as_array().map_or(&[], Vec::as_slice)
 }
 
 /// Parses a pod template file. Returns its document, and the fields that are not part of a template.
-pub fn parse_template_file(text: &str, name: &str) -> Result<(Value, Vec<String>), String> {
+fn parse_template_file(text: &str, name: &str) -> Result<(Value, Vec<String>), String> {
     let documents = manifest::parse(text, name, &mut Vec::new());
     let mut documents = documents.map_err(|error| error.to_string())?;
     if documents.len() > 1 {
@@ -258,7 +221,7 @@ pub fn parse_template_file(text: &str, name: &str) -> Result<(Value, Vec<String>
 }
 
 /// Appends a titled list of items and reasons to the file as YAML comments.
-pub fn append_comments(text: &mut String, title: &str, keys: &[(String, String)]) {
+fn append_comments(text: &mut String, title: &str, keys: &[(String, String)]) {
     if keys.is_empty() {
         return;
     }

@@ -1,6 +1,6 @@
 //! Builds the `ray start` command of a worker, as KubeRay does.
 
-use crate::import::input::{Field, to_text};
+use crate::input::{Field, to_text};
 use evenkeel::api::quantity::Quantity;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;

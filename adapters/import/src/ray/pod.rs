@@ -1,7 +1,7 @@
 //! Adds to a worker's pod template what KubeRay adds to its pods.
 
 use super::{Auth, Cluster, start};
-use crate::import::{
+use crate::{
     input::{Field, to_text},
     items,
     template::{
