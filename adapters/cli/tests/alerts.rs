@@ -1,124 +1,64 @@
 //! The example alerts, evaluated by promtool on the series that real drivers serve.
 
-use crate::kit::{evenkeel, run_in};
+use crate::kit::{
+    Driver, Machine, NO_TOKEN, TIMEOUT, address_of, request, retry, run_in, word_after,
+};
 use serde_json::{Value, json};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
-    io::{BufRead, BufReader, Read, Write},
-    net::TcpStream,
     path::Path,
-    process::{Child, Command, Stdio},
-    thread::sleep,
-    time::{Duration, Instant},
+    process::Command,
 };
-use tempfile::TempDir;
 
-const TIMEOUT: Duration = Duration::from_secs(60);
 const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples/prometheus");
 const TOKEN: &str = "canary";
 
 /// The value of each series in one scrape.
 type Scrape = BTreeMap<String, String>;
 
-struct Driver {
-    process: Child,
-    api: String,
-    metrics: String,
+fn with_fleet(fleet: &str) -> Machine {
+    Machine::with_files(&[("fleet.yaml", fleet), ("token", TOKEN)])
 }
 
-impl Drop for Driver {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
+fn start(machine: &Machine, flags: &str) -> Driver {
+    let flags = format!("--token-file token --metrics-listen 127.0.0.1:0 {flags}");
+    Driver::start(machine, &flags)
 }
 
-/// Returns the address in the next URL that `lines` prints after `label`.
-fn address_after(label: &str, lines: &mut impl BufRead) -> String {
-    let mut lines = lines.lines().map_while(Result::ok);
-    let url = lines.find_map(|line| Some(line.split_once(label)?.1.to_owned()));
-    let url = url.unwrap_or_else(|| panic!("the driver did not print {label:?}"));
-    url.split('/').nth(2).expect("a URL").to_owned()
+fn metrics_address(driver: &Driver) -> String {
+    let url = retry(TIMEOUT, || {
+        let errors = driver.stderr();
+        word_after("metrics at ", &errors).ok_or(errors)
+    });
+    address_of(&url).to_owned()
 }
 
-/// Sends an HTTP request, and returns the status code and the body.
-fn request(address: &str, request: &str, token: Option<&str>, body: &str) -> (u16, String) {
-    let mut stream = TcpStream::connect(address).expect("the driver listens");
-    let token = token.map(|token| format!("Authorization: Bearer {token}\r\n"));
-    let head = format!(
-        "{request} HTTP/1.0\r\n{}Content-Type: application/json\r\nContent-Length: {}",
-        token.unwrap_or_default(),
-        body.len()
-    );
-    stream
-        .write_all(format!("{head}\r\n\r\n{body}").as_bytes())
-        .expect("sent");
-    let mut response = String::new();
-    stream.read_to_string(&mut response).expect("a response");
-    let (head, body) = response.split_once("\r\n\r\n").expect("a header");
-    (head[9..12].parse().expect("a status code"), body.to_owned())
+#[track_caller]
+fn call(driver: &Driver, line: &str, body: &Value) {
+    let (status, body) = driver.request(TOKEN, line, &body.to_string());
+    assert_eq!(status, 204, "{line}: {body}");
 }
 
-fn with_fleet(fleet: &str) -> TempDir {
-    let dir = tempfile::tempdir().expect("a directory");
-    fs::write(dir.path().join("fleet.yaml"), fleet).expect("written");
-    fs::write(dir.path().join("token"), TOKEN).expect("written");
-    dir
-}
-
-impl Driver {
-    fn start(dir: &Path, more: &[&str]) -> Self {
-        let mut process = evenkeel()
-            .args(["run", "fleet.yaml", "--token-file", "token"])
-            .args(["--listen", "127.0.0.1:0", "--metrics-listen", "127.0.0.1:0"])
-            .args(more)
-            .current_dir(dir)
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn()
-            .expect("the process starts");
-        let stderr = process.stderr.as_mut().expect("it is piped");
-        let metrics = address_after("metrics at ", &mut BufReader::new(stderr));
-        let stdout = process.stdout.as_mut().expect("it is piped");
-        let api = address_after("control API at ", &mut BufReader::new(stdout));
-        Self {
-            process,
-            api,
-            metrics,
+/// Scrapes until the series that starts with `name` and contains `label` has `value`.
+#[track_caller]
+fn scrape_when(driver: &Driver, name: &str, label: &str, value: &str) -> Scrape {
+    let address = metrics_address(driver);
+    retry(TIMEOUT, || {
+        let (_, text) = request(&address, NO_TOKEN, "GET /metrics", "");
+        let samples = text.lines().filter(|line| !line.starts_with('#'));
+        let samples = samples.filter_map(|line| line.rsplit_once(' '));
+        let scrape: Scrape = samples
+            .map(|(series, value)| (series.to_owned(), value.to_owned()))
+            .collect();
+        let is_awaited = |(series, actual): (&String, &String)| {
+            series.starts_with(&format!("{name}{{")) && series.contains(label) && actual == value
+        };
+        match scrape.iter().any(is_awaited) {
+            true => Ok(scrape),
+            false => Err(format!("{name} {label} is not {value}:\n{text}")),
         }
-    }
-
-    fn call(&self, line: &str, body: &Value) {
-        let (status, body) = request(&self.api, line, Some(TOKEN), &body.to_string());
-        assert_eq!(status, 204, "{line}: {body}");
-    }
-
-    /// Scrapes until the series that starts with `name` and contains `label` has `value`.
-    fn scrape_when(&self, name: &str, label: &str, value: &str) -> Scrape {
-        let deadline = Instant::now() + TIMEOUT;
-        loop {
-            let (_, text) = request(&self.metrics, "GET /metrics", None, "");
-            let samples = text.lines().filter(|line| !line.starts_with('#'));
-            let samples = samples.filter_map(|line| line.rsplit_once(' '));
-            let scrape: Scrape = samples
-                .map(|(series, value)| (series.to_owned(), value.to_owned()))
-                .collect();
-            let is_awaited = |(series, actual): (&String, &String)| {
-                series.starts_with(&format!("{name}{{"))
-                    && series.contains(label)
-                    && actual == value
-            };
-            if scrape.iter().any(is_awaited) {
-                return scrape;
-            }
-            assert!(
-                Instant::now() < deadline,
-                "{name} {label} is not {value}:\n{text}"
-            );
-            sleep(Duration::from_millis(50));
-        }
-    }
+    })
 }
 
 /// Runs promtool, and asserts that it succeeds unless it is not installed.
@@ -174,15 +114,19 @@ simulation: {start: 100ms, stop: 50ms}
 
 #[test]
 fn first_burst_of_losses_and_a_missing_driver_fire() {
-    let dir = with_fleet(FAKE_FLEET);
-    let driver = Driver::start(dir.path(), &[]);
-    let healthy = driver.scrape_when("evenkeel_at_target", "", "1");
+    let machine = with_fleet(FAKE_FLEET);
+    let driver = start(&machine, "");
+    let healthy = scrape_when(&driver, "evenkeel_at_target", "", "1");
     for number in 1..=5 {
         let line = format!("POST /v1/executors/1-{number}/disrupted");
-        driver.call(&line, &json!({"reason": "preempted", "within_ms": 0}));
+        call(
+            &driver,
+            &line,
+            &json!({"reason": "preempted", "within_ms": 0}),
+        );
     }
-    driver.scrape_when("evenkeel_executors_lost_total", "preempted", "5");
-    let after = driver.scrape_when("evenkeel_at_target", "", "1");
+    scrape_when(&driver, "evenkeel_executors_lost_total", "preempted", "5");
+    let after = scrape_when(&driver, "evenkeel_at_target", "", "1");
 
     let counters = |scrape: &Scrape| {
         let counters = scrape.keys().filter(|series| series.contains("_total{"));
@@ -218,32 +162,32 @@ fn first_burst_of_losses_and_a_missing_driver_fire() {
 
 #[test]
 fn failing_executors_fire() {
-    let dir = with_fleet(
+    let machine = with_fleet(
         "fleet: demo\ncluster: process\nconfig: {engine: none, max_failures: 2}\n\
          groups: {workers: {command: ['false']}}\n",
     );
-    let driver = Driver::start(dir.path(), &["--state", "state"]);
-    let empty = driver.scrape_when("evenkeel_at_target", "", "1");
-    driver.call("PUT /v1/groups/workers", &json!({"target": 1}));
-    let halted = driver.scrape_when("evenkeel_unmet", "halted", "1");
+    let driver = start(&machine, "--state state");
+    let empty = scrape_when(&driver, "evenkeel_at_target", "", "1");
+    call(&driver, "PUT /v1/groups/workers", &json!({"target": 1}));
+    let halted = scrape_when(&driver, "evenkeel_unmet", "halted", "1");
     let expected = ["EvenkeelFailures", "EvenkeelHalted", "EvenkeelShort"];
     assert_alerts(&[[&empty, &halted]], 40, &expected);
 }
 
 #[test]
 fn standby_fires_only_without_a_leader() {
-    let dir = with_fleet(
+    let machine = with_fleet(
         "fleet: demo\ncluster: process\nconfig: {engine: none, healthy_after: 100ms}\n\
          groups: {workers: {target: 2, command: [sleep, '120']}}\n",
     );
-    let leader = Driver::start(dir.path(), &["--state", "state"]);
-    leader.scrape_when("evenkeel_at_target", "", "1");
-    let standby = Driver::start(dir.path(), &["--state", "state"]);
-    let standing_by = standby.scrape_when("evenkeel_unmet", "no_lease", "2");
+    let leader = start(&machine, "--state state");
+    scrape_when(&leader, "evenkeel_at_target", "", "1");
+    let standby = start(&machine, "--state state");
+    let standing_by = scrape_when(&standby, "evenkeel_unmet", "no_lease", "2");
     // The standby still has the file's higher target.
-    leader.call("PUT /v1/groups/workers", &json!({"target": 0}));
-    leader.scrape_when("evenkeel_executors_lost_total", "shrunk", "2");
-    let leading = leader.scrape_when("evenkeel_at_target", "", "1");
+    call(&leader, "PUT /v1/groups/workers", &json!({"target": 0}));
+    scrape_when(&leader, "evenkeel_executors_lost_total", "shrunk", "2");
+    let leading = scrape_when(&leader, "evenkeel_at_target", "", "1");
     let standby = [&standing_by; 2];
     assert_alerts(&[[&leading; 2], standby], 60, &[]);
     assert_alerts(
@@ -255,19 +199,16 @@ fn standby_fires_only_without_a_leader() {
 
 #[test]
 fn metrics_port_needs_no_token_and_serves_nothing_else() {
-    let dir = with_fleet(FAKE_FLEET);
-    let driver = Driver::start(dir.path(), &[]);
-    assert_eq!(request(&driver.metrics, "GET /metrics", None, "").0, 200);
-    assert_eq!(request(&driver.api, "GET /metrics", None, "").0, 401);
+    let machine = with_fleet(FAKE_FLEET);
+    let driver = start(&machine, "");
+    let metrics = metrics_address(&driver);
+    assert_eq!(request(&metrics, NO_TOKEN, "GET /metrics", "").0, 200);
+    assert_eq!(driver.request(NO_TOKEN, "GET /metrics", "").0, 401);
     for line in ["GET /", "GET /v1/fleet", "POST /v1/fleet/resume"] {
-        assert_eq!(
-            request(&driver.metrics, line, Some(TOKEN), "").0,
-            404,
-            "{line}"
-        );
+        assert_eq!(request(&metrics, TOKEN, line, "").0, 404, "{line}");
     }
-    let taken = ["run", "fleet.yaml", "--metrics-listen", &driver.metrics];
-    let (status, _, errors) = run_in(dir.path(), &taken, "");
+    let taken = ["run", "fleet.yaml", "--metrics-listen", &metrics];
+    let (status, _, errors) = run_in(machine.path(), &taken, "");
     assert!(
         status == 2 && errors.contains("--metrics-listen"),
         "{errors}"

@@ -1,14 +1,13 @@
 //! Access control of the control API, and the fleet's responsiveness under abusive load.
 
-use crate::kit::evenkeel;
+use crate::kit::{Driver, Machine, NO_TOKEN, TIMEOUT, until};
 use serde_json::{Value, json};
 use std::{
-    fs::{self, File},
-    io::{Read, Write},
+    fs,
+    io::Read,
     net::TcpStream,
     os::unix::process::CommandExt,
-    path::Path,
-    process::{Child, Command},
+    process::Command,
     sync::atomic::{AtomicBool, Ordering::Relaxed},
     thread,
     time::{Duration, Instant},
@@ -21,95 +20,26 @@ groups: {small: {target: 1000, image: worker}}
 simulation: {start: 100ms, stop: 50ms}
 ";
 
-/// A running `evenkeel run` process, killed on drop.
-struct Run {
-    child: Child,
-    address: String,
-    token: Option<String>,
+fn start_without_token() -> Driver {
+    Driver::start(&Machine::with_files(&[("fleet.yaml", FLEET)]), "")
 }
 
-impl Drop for Run {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
+fn get(driver: &Driver, token: &str, path: &str) -> Value {
+    let (code, body) = driver.request(token, &format!("GET {path}"), "");
+    assert_eq!(code, 200, "{path}: {body}");
+    serde_json::from_str(&body).expect("JSON")
 }
 
-impl Run {
-    fn start(dir: &Path, fleet: &str, args: &[&str]) -> Self {
-        fs::write(dir.join("fleet.yaml"), fleet).expect("written");
-        let out = dir.join("out");
-        let mut command = evenkeel();
-        let command = command.args(["run", "fleet.yaml", "--listen", "127.0.0.1:0"]);
-        let command = command.args(args);
-        let command = command.stdout(File::create(&out).expect("a file"));
-        let child = command
-            .current_dir(dir)
-            .spawn()
-            .expect("the process starts");
-        let mut run = Self {
-            child,
-            address: String::new(),
-            token: None,
-        };
-        until(Duration::from_secs(30), || {
-            let output = fs::read_to_string(&out).expect("text");
-            let (_, after) = output.split_once("control API at http://")?;
-            run.address = after.split_once('\n')?.0.trim().to_owned();
-            Some(())
-        });
-        run
-    }
-
-    fn send(&self, request: &str, body: &str) -> TcpStream {
-        let mut stream = TcpStream::connect(&self.address).expect("connected");
-        let token = self.token.iter();
-        let token = token.map(|token| format!("Authorization: Bearer {token}\r\n"));
-        let token: String = token.collect();
-        let head = format!(
-            "{request} HTTP/1.1\r\nHost: {}\r\n{token}Connection: close\r\nContent-Type: application/json\r\nContent-Length: {}\r\n\r\n",
-            self.address,
-            body.len()
-        );
-        let sent = stream.write_all((head + body).as_bytes());
-        sent.expect("sent");
-        stream
-    }
-
-    /// Sends a request, and returns the response's status code and body.
-    fn request(&self, request: &str, body: &str) -> (u16, String) {
-        let mut response = String::new();
-        let mut stream = self.send(request, body);
-        stream.read_to_string(&mut response).expect("a response");
-        let (head, body) = response.split_once("\r\n\r\n").expect("a head and a body");
-        (head[9..12].parse().expect("a status"), body.to_owned())
-    }
-
-    fn get(&self, path: &str) -> Value {
-        let (code, body) = self.request(&format!("GET {path}"), "");
-        assert_eq!(code, 200, "{path}: {body}");
-        serde_json::from_str(&body).expect("JSON")
-    }
-
-    /// Returns the process's peak memory usage so far, in MiB.
-    fn peak_memory_mib(&self) -> u64 {
-        let status = fs::read_to_string(format!("/proc/{}/status", self.child.id()));
-        let status = status.expect("the process runs");
-        let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
-        let kib = line.expect("a line").trim().trim_end_matches(" kB");
-        kib.parse::<u64>().expect("a number") >> 10
-    }
-}
-
-/// Polls until `condition` returns `Some`, and returns how long that took.
-#[track_caller]
-fn until(timeout: Duration, condition: impl FnMut() -> Option<()>) -> Duration {
-    let (began, mut condition) = (Instant::now(), condition);
-    while condition().is_none() {
-        assert!(began.elapsed() < timeout, "not within {timeout:?}");
-        thread::sleep(Duration::from_millis(20));
-    }
-    began.elapsed()
+/// Returns the driver's peak memory usage so far, in MiB.
+fn peak_memory_mib(driver: &Driver) -> u64 {
+    let status = fs::read_to_string(format!(
+        "/proc/{}/status",
+        driver.run.pid().as_raw_nonzero()
+    ));
+    let status = status.expect("the process runs");
+    let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
+    let kib = line.expect("a line").trim().trim_end_matches(" kB");
+    kib.parse::<u64>().expect("a number") >> 10
 }
 
 /// Sets the stop flag on drop, so that the background threads exit even if the test fails.
@@ -123,14 +53,15 @@ impl Drop for StopOnDrop<'_> {
 
 #[test]
 fn idle_slow_and_invalid_clients_do_not_block_others() {
-    let dir = tempfile::tempdir().expect("a directory");
-    let run = Run::start(dir.path(), FLEET, &[]);
-    until(Duration::from_secs(120), || {
-        (run.get("/v1/fleet")["at_target"] == true).then_some(())
+    let driver = start_without_token();
+    until(TIMEOUT, || {
+        (get(&driver, NO_TOKEN, "/v1/fleet")["at_target"] == true).then_some(())
     });
 
-    let silent: Vec<_> = (0..300).map(|_| TcpStream::connect(&run.address)).collect();
-    let mut slow = run.send("GET /v1/flight", "");
+    let silent: Vec<_> = (0..300)
+        .map(|_| TcpStream::connect(driver.address()))
+        .collect();
+    let mut slow = driver.send(NO_TOKEN, "GET /v1/flight", "", 0);
     let unknown: Vec<_> = (0..100_000).map(|n| format!("7-{}", 100_000 + n)).collect();
     let report = json!({"registered": unknown}).to_string();
     let stop = AtomicBool::new(false);
@@ -138,7 +69,7 @@ fn idle_slow_and_invalid_clients_do_not_block_others() {
         let _stop = StopOnDrop(&stop);
         scope.spawn(|| {
             while !stop.load(Relaxed) {
-                let (code, detail) = run.request("POST /v1/executors", &report);
+                let (code, detail) = driver.request(NO_TOKEN, "POST /v1/executors", &report);
                 assert!(
                     code == 404
                         && detail.contains("100000 of these executor ids were never issued"),
@@ -155,23 +86,26 @@ fn idle_slow_and_invalid_clients_do_not_block_others() {
         for nth in 1..=10 {
             for probe in ["GET /healthz", "GET /readyz"] {
                 let began = Instant::now();
-                assert_eq!(run.request(probe, "").0, 200, "{probe}");
+                assert_eq!(driver.request(NO_TOKEN, probe, "").0, 200, "{probe}");
                 let took = began.elapsed();
                 assert!(took < Duration::from_secs(1), "{probe}: {took:?}");
             }
             let one = format!("1-{nth}");
             assert_eq!(
-                run.request(&format!("POST /v1/executors/{one}/kill"), "").0,
+                driver
+                    .request(NO_TOKEN, &format!("POST /v1/executors/{one}/kill"), "")
+                    .0,
                 204
             );
             until(Duration::from_secs(2), || {
-                let small = &run.get("/v1/fleet")["groups"]["small"];
+                let small = &get(&driver, NO_TOKEN, "/v1/fleet")["groups"]["small"];
                 let others = small["by_class"]["terminating"].is_null();
                 (small["ready"] == 1000 && others).then_some(())
             });
         }
     });
-    assert!(run.peak_memory_mib() < 200, "{} MiB", run.peak_memory_mib());
+    let peak = peak_memory_mib(&driver);
+    assert!(peak < 200, "{peak} MiB");
     drop(silent);
 }
 
@@ -186,19 +120,14 @@ groups:
 
 #[test]
 fn executor_token_only_allows_own_reports() {
-    let dir = tempfile::tempdir().expect("a directory");
-    let dir = dir.path();
-    fs::write(dir.join("token"), "canary").expect("written");
-    let args = ["--token-file", "token", "--state", "state"];
-    let mut run = Run::start(dir, TOKEN_WRITING_FLEET, &args);
-    let mut token = String::new();
-    until(Duration::from_secs(60), || {
-        fs::metadata(dir.join("1-2")).ok()?;
-        token = fs::read_to_string(dir.join("1-1")).ok()?;
-        Some(())
+    let machine = Machine::with_files(&[("fleet.yaml", TOKEN_WRITING_FLEET), ("token", "canary")]);
+    let driver = Driver::start(&machine, "--token-file token --state state");
+    let token = until(TIMEOUT, || {
+        fs::metadata(machine.path().join("1-2")).ok()?;
+        fs::read_to_string(machine.path().join("1-1")).ok()
     });
+    let token = token.trim();
     assert!(!token.contains("canary"));
-    run.token = Some(token.trim().to_owned());
     for (request, body, code) in [
         ("POST /v1/executors/1-1/registered", "", 204),
         ("POST /v1/executors/1-1/idle", "{}", 204),
@@ -219,22 +148,28 @@ fn executor_token_only_allows_own_reports() {
         ),
         ("POST /v1/fleet/shutdown", r#"{"executors": "delete"}"#, 403),
     ] {
-        let (status, detail) = run.request(request, body);
+        let (status, detail) = driver.request(token, request, body);
         assert_eq!(status, code, "{request}: {detail}");
     }
-    run.token = Some(token.trim().replace("1-1.", "1-2."));
-    assert_eq!(run.request("POST /v1/executors/1-2/busy", "").0, 401);
+    let forged = token.replace("1-1.", "1-2.");
+    assert_eq!(
+        driver.request(&forged, "POST /v1/executors/1-2/busy", "").0,
+        401
+    );
 
-    run.token = Some("canary".to_owned());
-    let executors = run.get("/v1/executors")["executors"].take();
+    let executors = get(&driver, "canary", "/v1/executors")["executors"].take();
     let registered = |id| {
         let mut executors = executors.as_array().into_iter().flatten();
         executors.any(|executor| executor["id"] == id && executor["registered"] == true)
     };
     assert!(registered("1-1") && !registered("1-2"), "{executors}");
-    let end = run.request("POST /v1/fleet/shutdown", r#"{"executors": "delete"}"#);
+    let end = driver.request(
+        "canary",
+        "POST /v1/fleet/shutdown",
+        r#"{"executors": "delete"}"#,
+    );
     assert_eq!(end.0, 204);
-    run.child.wait().expect("the process exits");
+    driver.run.wait_for_exit(TIMEOUT);
 }
 
 const NOBODY: u32 = 65534;
@@ -244,9 +179,8 @@ fn other_user_can_only_read_health_and_metrics() {
     if !rustix::process::geteuid().is_root() {
         return crate::skip::skip("only root can switch to another user");
     }
-    let dir = tempfile::tempdir().expect("a directory");
-    let run = Run::start(dir.path(), FLEET, &[]);
-    let (host, port) = run.address.split_once(':').expect("an address");
+    let driver = start_without_token();
+    let (host, port) = driver.address().split_once(':').expect("an address");
     let request_as = |user: u32, request: &str, body: &str| {
         let kind = "Content-Type: application/json";
         let length = body.len();

@@ -1,9 +1,7 @@
 //! End-to-end tests of the CLI: arguments in, output and exit status out.
 
-use crate::{
-    kit::{self, assert_contains, decode_output, evenkeel},
-    waits::{Run, SOON},
-};
+use crate::kit::{self, Run, SOON, assert_contains, decode_output, evenkeel};
+use rustix::process::Signal;
 use serde_json::Value;
 use std::{
     fs,
@@ -291,7 +289,7 @@ fn fake_run_simulates_engine_registration() {
 
 #[test]
 fn signal_shuts_down_with_the_files_policy() {
-    for signal in ["-INT", "-TERM"] {
+    for signal in [Signal::INT, Signal::TERM] {
         let (dir, path) = fleet(FLEET);
         let run = Run::start(dir.path(), &["run", path_str(&path)]);
         run.wait_for_output("at target");
@@ -310,9 +308,9 @@ fn second_signal_exits_immediately() {
     let (dir, path) = fleet(&text.replace("stop: 50ms", "stop: 1h"));
     let run = Run::start(dir.path(), &["run", path_str(&path)]);
     run.wait_for_output("at target");
-    run.signal("-INT");
+    run.signal(Signal::INT);
     run.wait_for_output("stopped");
-    run.signal("-INT");
+    run.signal(Signal::INT);
     let (status, output) = run.wait_for_exit(SOON);
     assert_eq!(status, 130, "{output}");
 }
@@ -423,7 +421,7 @@ fn flight_record_never_overwrites_files() {
     let (status, _, err) = run();
     assert_eq!(status, 2, "{err}");
     assert_contains(&err, "another run is recording to this file");
-    other.signal("-KILL");
+    other.signal(Signal::KILL);
     other.wait_for_exit(SOON);
     assert!(link.is_symlink());
     // A killed run does not keep the record locked.

@@ -1,8 +1,8 @@
 //! Shell completion of commands, fleets, groups and executors.
 
 use crate::{
-    kit::decode_output,
-    manage::{FAKE, Machine, kill_and_wait},
+    kit::{Machine, decode_output},
+    manage::{FAKE, kill_and_wait},
 };
 use rustix::process::{Pid, Signal, kill_process};
 use std::{

@@ -1,11 +1,11 @@
 //! Each subcommand's help lists exactly the exit statuses that the subcommand returns.
 
 use crate::{
-    kit::assert_contains,
-    manage::{FAKE, Machine, kill_and_wait},
+    kit::{Machine, Run, SOON, assert_contains},
+    manage::{FAKE, kill_and_wait},
     pool, resource,
-    waits::{Run, SOON},
 };
+use rustix::process::Signal;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
@@ -148,9 +148,9 @@ fn help_lists_exactly_the_statuses_that_each_command_returns() {
     observe("stop", machine.run(&["stop", "stuck"]).0);
     observe("run", run.wait_for_exit(SOON).0);
     let run = start_stuck("10m");
-    run.signal("-INT");
+    run.signal(Signal::INT);
     run.wait_for_output("stopped");
-    run.signal("-INT");
+    run.signal(Signal::INT);
     observe("run", run.wait_for_exit(SOON).0);
     for status in pool::statuses_of_unfinished_hires() {
         observe("hire", status);

@@ -1,9 +1,6 @@
 //! `evenkeel hire` against a scripted pool, for the responses that a healthy pool rarely sends.
 
-use crate::{
-    kit::{assert_contains, decode_output},
-    manage::Machine,
-};
+use crate::kit::{Machine, assert_contains, decode_output};
 use serde_json::{Value, json};
 use std::{
     io::{BufRead, BufReader, Read, Write},

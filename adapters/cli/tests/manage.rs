@@ -1,18 +1,16 @@
 //! `status`, `scale`, `roll`, `kill`, `logs`, `suspend`, `resume` and `stop` on local fleets, which
 //! are found by name.
 
-use crate::serving::start_serving;
+use crate::{kit::Machine, serving::start_serving};
 use serde_json::Value;
 use std::{
     fs,
     io::{BufRead, BufReader, Read},
     os::unix::fs::symlink,
-    path::Path,
-    process::{Child, Command, Stdio},
+    process::{Child, Stdio},
     thread::sleep,
     time::{Duration, Instant, SystemTime},
 };
-use tempfile::TempDir;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 pub const FAKE: &str = "fleet: demo
@@ -29,63 +27,7 @@ groups:
     command: [sh, -c, 'echo first of $(EVENKEEL_EXECUTOR_ID); n=0; while sleep 0.1; do n=$((n+1)); echo line $n; done']
 ";
 
-/// An isolated user environment, in which the fleets of other tests are not visible.
-pub struct Machine(TempDir);
-
 impl Machine {
-    pub fn new() -> Self {
-        Self(tempfile::tempdir().expect("a directory"))
-    }
-
-    pub fn path(&self) -> &Path {
-        self.0.path()
-    }
-
-    pub fn command(&self, args: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
-        command
-            .args(args)
-            .current_dir(self.path())
-            .env("XDG_RUNTIME_DIR", self.path())
-            .env("XDG_STATE_HOME", self.path().join("states"))
-            .env("TMPDIR", self.path());
-        command
-    }
-
-    /// Runs the CLI, and returns its exit status, standard output and standard error.
-    pub fn run(&self, args: &[&str]) -> (i32, String, String) {
-        let output = self.command(args).output().expect("the process starts");
-        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        let status = output
-            .status
-            .code()
-            .expect("the process was not killed by a signal");
-        (status, text(&output.stdout), text(&output.stderr))
-    }
-
-    /// Runs the CLI, asserts that it succeeds, and returns standard output.
-    #[track_caller]
-    fn run_ok(&self, args: &[&str]) -> String {
-        let (status, out, err) = self.run(args);
-        assert_eq!(status, 0, "{args:?}: {err}");
-        out
-    }
-
-    /// Runs the CLI repeatedly until standard output satisfies `predicate`, and returns that
-    /// output.
-    #[track_caller]
-    pub fn until(&self, args: &[&str], predicate: impl Fn(&str) -> bool) -> String {
-        let deadline = Instant::now() + TIMEOUT;
-        loop {
-            let (_, out, err) = self.run(args);
-            if predicate(&out) {
-                return out;
-            }
-            assert!(Instant::now() < deadline, "{args:?}: {out}{err}");
-            sleep(Duration::from_millis(50));
-        }
-    }
-
     /// Starts a fleet, and waits until it is at its target.
     pub fn start_until_ready(&self, file: &str, name: &str) -> Child {
         let run = self.spawn_fleet(file, name);

@@ -1,8 +1,8 @@
 //! `evenkeel hire`, and a pool of processes.
 
 use crate::{
-    kit::{assert_contains, decode_output},
-    manage::{Machine, kill_and_wait},
+    kit::{Machine, assert_contains, decode_output},
+    manage::kill_and_wait,
 };
 use rustix::process::{Pid, Signal, kill_process};
 use std::{

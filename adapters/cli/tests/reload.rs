@@ -1,7 +1,8 @@
 //! `evenkeel run` applies edits to the fleet file while the fleet runs, and a dry run shows what an
 //! edit would do.
 
-use super::waits::{Run, interrupt};
+use crate::kit::Run;
+use rustix::process::Signal;
 use serde_json::Value;
 use std::{
     fs::{self, Permissions},
@@ -94,7 +95,7 @@ fn edited_file_is_applied_and_keeps_api_changes() {
         output.contains("(1 in old, 4 in small)") && !output.contains("lost"),
         "{output}"
     );
-    run.signal("-HUP");
+    run.signal(Signal::HUP);
     run.wait_for_output(
         "applied config.max_executors: 50, groups.new (new), groups.old (removed), groups.small.image",
     );
@@ -108,15 +109,15 @@ fn edited_file_is_applied_and_keeps_api_changes() {
     assert!(output.contains("fleet.yaml:1:"), "{output}");
     let smaller = edited.replace("target: 3", "target: 1");
     mount(dir, "..3", &smaller);
-    run.signal("-HUP");
+    run.signal(Signal::HUP);
     run.wait_for_output("groups.small.target: 1");
     run.wait_for_output("at target: new 2/2, small 1/1");
-    run.signal("-HUP");
+    run.signal(Signal::HUP);
     run.wait_for_output("reloaded fleet.yaml: nothing has changed");
     fs::remove_file(dir.join("fleet.yaml")).expect("the path exists");
     run.wait_for_output("fleet.yaml: no such file");
 
-    let (status, output) = interrupt(run);
+    let (status, output) = run.interrupt();
     assert_eq!(status, 0, "{output}");
     let (status, output) = evenkeel(dir, &["replay", "f.jsonl"]);
     assert_eq!(status, 0, "{output}");
@@ -158,7 +159,7 @@ fn reload_follows_switched_release_symlink() {
     for marker in ["plain.1", "beside.1", "plain.2", "beside.2"] {
         assert!(dir.join(marker).exists(), "{marker}: {output}");
     }
-    assert_eq!(interrupt(run).0, 0);
+    assert_eq!(run.interrupt().0, 0);
 }
 
 #[test]
@@ -205,7 +206,7 @@ fn dry_run_prints_plan_and_changes_nothing() {
     let first: Value = serde_json::from_str(output.lines().next().expect("a line")).expect("JSON");
     let actual = ["group", "create", "replace", "keep"].map(|key| first[key].to_string());
     assert_eq!(actual, [r#""a""#, "1", "3", "0"]);
-    let (status, output) = interrupt(run);
+    let (status, output) = run.interrupt();
     assert!(
         status == 0 && output.contains("created 4, deleted 4"),
         "{output}"

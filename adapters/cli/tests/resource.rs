@@ -1,9 +1,10 @@
 //! The commands for the Fleet resource that need no cluster.
 
 use crate::{
+    kit::{Run, SOON},
     server,
-    waits::{Run, SOON},
 };
+use rustix::process::Signal;
 use serde_json::{Value, json};
 use std::{
     fs,
@@ -63,7 +64,7 @@ pub fn statuses_of_ended_operators() -> [i32; 2] {
     deposed.wait_for_output("lost the leader Lease");
     let standby = start();
     standby.wait_for_output("held by the holder other");
-    standby.signal("-TERM");
+    standby.signal(Signal::TERM);
     let statuses = [deposed, standby].map(|run| run.wait_for_exit(SOON).0);
     assert_eq!(statuses, [1, 0]);
     statuses

@@ -1,7 +1,8 @@
 //! `evenkeel run` under a service manager: a lost log reader, a requested stop, and a restricted
 //! `/proc`.
 
-use rustix::process::{Pid, Signal, kill_process};
+use crate::kit::{Machine, Run, TIMEOUT, retry};
+use rustix::process::Signal;
 use std::{
     fs::{self, File},
     io,
@@ -9,83 +10,32 @@ use std::{
         fd::OwnedFd,
         unix::{fs::MetadataExt, net::UnixStream, process::CommandExt},
     },
-    process::{Child, Command, Stdio},
+    process::{Command, Stdio},
     thread::sleep,
     time::{Duration, Instant},
 };
-use tempfile::TempDir;
 
-const TIMEOUT: Duration = Duration::from_secs(60);
 /// Creates a file named after its executor, and runs until the test's directory is removed.
 const WORKER: &str =
     "[sh, -c, 'echo > $(EVENKEEL_EXECUTOR_ID); while [ -e fleet.yaml ]; do sleep 1; done']";
 
-/// A directory with a fleet file, and with its own state and control socket.
-struct Unit(TempDir);
-
-impl Unit {
-    fn new(settings: &str, command: &str) -> Self {
-        let dir = tempfile::tempdir().expect("a directory");
-        let fleet = format!(
-            "fleet: unit\ncluster: process\n{settings}\ngroups: {{workers: {{target: 2, command: {command}}}}}\n"
-        );
-        fs::write(dir.path().join("fleet.yaml"), fleet).expect("written");
-        Self(dir)
-    }
-
-    /// Returns a command that runs `evenkeel` with `args`, through the program `wrapper`, if any.
-    fn command(&self, wrapper: &[&str], args: &[&str]) -> Command {
-        let argv = [wrapper, &[env!("CARGO_BIN_EXE_evenkeel")], args].concat();
-        let mut command = Command::new(argv[0]);
-        command
-            .args(&argv[1..])
-            .current_dir(self.0.path())
-            .env("XDG_RUNTIME_DIR", self.0.path())
-            .env("XDG_STATE_HOME", self.0.path())
-            .stdin(Stdio::null());
-        command
-    }
-
-    fn succeeds(&self, args: &[&str]) {
-        let output = self.command(&[], args).output().expect("the command runs");
-        assert!(output.status.success(), "{args:?}: {output:?}");
-    }
-
-    /// Waits until the file `name` exists and contains `text`.
-    fn wait_for(&self, name: &str, text: &str) {
-        let deadline = Instant::now() + TIMEOUT;
-        while !fs::read_to_string(self.0.path().join(name)).is_ok_and(|all| all.contains(text)) {
-            assert!(Instant::now() < deadline, "no {text:?} in {name}");
-            sleep(Duration::from_millis(20));
-        }
-    }
+/// Returns a machine with the fleet `unit`, whose two workers run `command`.
+fn new_unit(settings: &str, command: &str) -> Machine {
+    let fleet = format!(
+        "fleet: unit\ncluster: process\n{settings}\ngroups: {{workers: {{target: 2, command: {command}}}}}\n"
+    );
+    Machine::with_files(&[("fleet.yaml", &fleet)])
 }
 
-/// A driver that is killed if its test fails.
-struct Driver(Child);
-
-impl Driver {
-    fn start(mut command: Command) -> Self {
-        Self(command.spawn().expect("the driver starts"))
-    }
-
-    fn exit_code(&mut self) -> Option<i32> {
-        let deadline = Instant::now() + TIMEOUT;
-        loop {
-            if let Some(status) = self.0.try_wait().expect("the driver is a child") {
-                return status.code();
-            }
-            assert!(Instant::now() < deadline, "the driver is still running");
-            sleep(Duration::from_millis(20));
+/// Waits until the file `name` exists and contains `text`.
+#[track_caller]
+fn wait_for_file(unit: &Machine, name: &str, text: &str) {
+    retry(TIMEOUT, || {
+        match fs::read_to_string(unit.path().join(name)) {
+            Ok(all) if all.contains(text) => Ok(()),
+            _ => Err(format!("no {text:?} in {name}")),
         }
-    }
-}
-
-impl Drop for Driver {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
+    });
 }
 
 fn closed_socket() -> File {
@@ -99,17 +49,17 @@ fn closed_pipe() -> Stdio {
 
 /// Checks that the fleet keeps running and scaling although every write of its driver fails.
 fn assert_outlives_log_reader(wrapper: &[&str], connect: impl FnOnce(&mut Command)) {
-    let unit = Unit::new("config: {engine: none, healthy_after: 100ms}", WORKER);
-    let mut run = unit.command(wrapper, &["run", "fleet.yaml"]);
+    let unit = new_unit("config: {engine: none, healthy_after: 100ms}", WORKER);
+    let mut run = unit.command_through(wrapper, &["run", "fleet.yaml"]);
     run.env("EVENKEEL_LOG", "debug");
     connect(&mut run);
-    let mut driver = Driver::start(run);
-    unit.wait_for("1-2", "");
+    let driver = Run::spawn_redirected(&mut run);
+    wait_for_file(&unit, "1-2", "");
     sleep(Duration::from_secs(1));
-    unit.succeeds(&["scale", "unit", "workers=3"]);
-    unit.wait_for("1-3", "");
-    unit.succeeds(&["stop", "unit"]);
-    assert_eq!(driver.exit_code(), Some(0));
+    unit.run_ok(&["scale", "unit", "workers=3"]);
+    wait_for_file(&unit, "1-3", "");
+    unit.run_ok(&["stop", "unit"]);
+    assert_eq!(driver.wait_for_exit(TIMEOUT).0, 0);
 }
 
 #[test]
@@ -140,28 +90,27 @@ fn fleet_outlives_supervisord() {
 
 #[test]
 fn closed_pipeline_stops_the_run_despite_inherited_variables() {
-    let unit = Unit::new("config: {engine: none, healthy_after: 100ms}", WORKER);
-    let mut run = unit.command(&[], &["run", "fleet.yaml"]);
+    let unit = new_unit("config: {engine: none, healthy_after: 100ms}", WORKER);
+    let mut run = unit.command(&["run", "fleet.yaml"]);
     run.env("JOURNAL_STREAM", "8:1234").stdout(closed_pipe());
     run.env_remove("SUPERVISOR_ENABLED").process_group(0);
-    assert_eq!(Driver::start(run).exit_code(), Some(0));
+    assert_eq!(Run::spawn_redirected(&mut run).wait_for_exit(TIMEOUT).0, 0);
 }
 
 #[test]
 fn requested_stop_of_halted_fleet_succeeds() {
     for by_signal in [false, true] {
-        let unit = Unit::new("config: {engine: none, max_failures: 1}", "['false']");
-        let mut run = unit.command(&[], &["run", "fleet.yaml", "--format", "json"]);
-        run.stdout(File::create(unit.0.path().join("out")).expect("created"));
-        let mut driver = Driver::start(run);
-        unit.wait_for("out", r#""notice":"halted""#);
+        let unit = new_unit("config: {engine: none, max_failures: 1}", "['false']");
+        let mut run = unit.command(&["run", "fleet.yaml", "--format", "json"]);
+        run.stdout(File::create(unit.path().join("out")).expect("created"));
+        let driver = Run::spawn_redirected(&mut run);
+        wait_for_file(&unit, "out", r#""notice":"halted""#);
         if by_signal {
-            let pid = Pid::from_child(&driver.0);
-            kill_process(pid, Signal::TERM).expect("the test owns the process");
+            driver.signal(Signal::TERM);
         } else {
-            unit.succeeds(&["stop", "unit"]);
+            unit.run_ok(&["stop", "unit"]);
         }
-        assert_eq!(driver.exit_code(), Some(0), "by signal: {by_signal}");
+        assert_eq!(driver.wait_for_exit(TIMEOUT).0, 0, "by signal: {by_signal}");
     }
 }
 
@@ -171,14 +120,14 @@ fn executors_are_adopted_without_a_boot_id() {
     let mount = r#"mount -t proc -o subset=pid proc /proc && exec "$0" "$@""#;
     let wrapper = ["unshare", "--mount", "sh", "-c", mount];
     let settings = "shutdown: leave\nconfig: {engine: none, healthy_after: 100ms}";
-    let unit = Unit::new(settings, WORKER);
-    let probe = unit.command(&wrapper, &["--version"]).output();
+    let unit = new_unit(settings, WORKER);
+    let probe = unit.command_through(&wrapper, &["--version"]).output();
     if !probe.is_ok_and(|output| output.status.success()) {
         return crate::skip::skip("cannot mount /proc; run as root");
     }
     for run in 1..=3 {
         let args = ["run", "fleet.yaml", "--until-converged", "--format", "json"];
-        let output = unit.command(&wrapper, &args).output();
+        let output = unit.command_through(&wrapper, &args).output();
         let output = output.expect("the driver runs");
         let events = String::from_utf8_lossy(&output.stdout);
         assert!(output.status.success(), "{output:?}");
@@ -199,10 +148,10 @@ const WITHOUT_PROC: [&str; 5] = [
 const CANNOT_ADOPT: &str = "cannot be adopted without /proc";
 
 /// Returns a fleet that leaves its executors running, or `None` if `/proc` cannot be hidden.
-fn unit_without_proc() -> Option<Unit> {
+fn unit_without_proc() -> Option<Machine> {
     let settings = "shutdown: leave\nconfig: {engine: none, healthy_after: 100ms}";
-    let unit = Unit::new(settings, WORKER);
-    let probe = unit.command(&WITHOUT_PROC, &["--version"]).output();
+    let unit = new_unit(settings, WORKER);
+    let probe = unit.command_through(&WITHOUT_PROC, &["--version"]).output();
     if !probe.is_ok_and(|output| output.status.success()) {
         crate::skip::skip("hiding /proc needs the right to mount");
         return None;
@@ -226,15 +175,15 @@ fn without_proc_a_restarted_driver_refuses_to_duplicate_executors() {
     };
     let run = |wrapper: &[&str]| {
         let args = ["run", "fleet.yaml", "--until-converged", "--format", "json"];
-        let output = unit.command(wrapper, &args).output();
+        let output = unit.command_through(wrapper, &args).output();
         let output = output.expect("the driver runs");
         let text = [output.stdout, output.stderr].concat();
         (output.status, String::from_utf8_lossy(&text).into_owned())
     };
     let (status, text) = run(&WITHOUT_PROC);
     assert!(status.success(), "{text}");
-    unit.wait_for("1-1", "");
-    unit.wait_for("1-2", "");
+    wait_for_file(&unit, "1-1", "");
+    wait_for_file(&unit, "1-2", "");
 
     let (status, refusal) = run(&WITHOUT_PROC);
     assert!(!status.success(), "{refusal}");
@@ -244,7 +193,7 @@ fn without_proc_a_restarted_driver_refuses_to_duplicate_executors() {
     let (status, text) = run(&[]);
     assert!(status.success(), "{text}");
     assert_eq!(text.matches(r#""adopted":true"#).count(), 2, "{text}");
-    assert!(!unit.0.path().join("2-1").exists(), "{text}");
+    assert!(!unit.path().join("2-1").exists(), "{text}");
 
     run_suggested_kill(&refusal);
     let deadline = Instant::now() + TIMEOUT;
@@ -254,7 +203,7 @@ fn without_proc_a_restarted_driver_refuses_to_duplicate_executors() {
         assert!(text.contains(CANNOT_ADOPT), "{text}");
         assert!(Instant::now() < deadline, "{text}");
     }
-    unit.wait_for("3-1", "");
+    wait_for_file(&unit, "3-1", "");
 }
 
 #[test]
@@ -262,21 +211,19 @@ fn without_proc_a_standby_waits_for_the_executors_of_a_killed_driver() {
     let Some(unit) = unit_without_proc() else {
         return;
     };
-    let start = |log: &str| {
-        let log = File::create(unit.0.path().join(log)).expect("created");
-        let mut run = unit.command(&WITHOUT_PROC, &["run", "fleet.yaml"]);
-        run.stdout(log.try_clone().expect("cloned")).stderr(log);
-        Driver::start(run)
+    let start = || {
+        let mut run = unit.command_through(&WITHOUT_PROC, &["run", "fleet.yaml"]);
+        Run::spawn(unit.path(), &mut run)
     };
-    let leader = start("leader");
-    unit.wait_for("1-1", "");
-    unit.wait_for("1-2", "");
-    let _standby = start("standby");
-    unit.wait_for("standby", "will take over");
-    drop(leader);
-    unit.wait_for("standby", "other programs");
-    assert!(!unit.0.path().join("2-1").exists());
+    let mut leader = start();
+    wait_for_file(&unit, "1-1", "");
+    wait_for_file(&unit, "1-2", "");
+    let standby = start();
+    standby.wait_for_output("will take over");
+    leader.kill();
+    standby.wait_for_output("other programs");
+    assert!(!unit.path().join("2-1").exists());
 
-    run_suggested_kill(&fs::read_to_string(unit.0.path().join("standby")).expect("written"));
-    unit.wait_for("2-1", "");
+    run_suggested_kill(&standby.output());
+    wait_for_file(&unit, "2-1", "");
 }

@@ -1,11 +1,11 @@
 //! `-` as a file name: standard input, standard output, or an error.
 
 use crate::{
-    kit::{assert_contains, run_in},
+    kit::{Run, assert_contains, run_in},
     manage::{FAKE, kill_and_wait},
     serving::start_serving,
-    waits::{Run, interrupt},
 };
+use rustix::process::Signal;
 use std::{fs, process::Command};
 
 #[test]
@@ -41,9 +41,9 @@ fn fleet_file_from_standard_input_cannot_be_reloaded() {
     fs::write(dir.path().join("fleet.yaml"), FAKE).expect("written");
     let run = Run::spawn(dir.path(), shell.current_dir(dir.path()));
     run.wait_for_output("at target");
-    run.signal("-HUP");
+    run.signal(Signal::HUP);
     run.wait_for_output("standard input: not a regular file, so it cannot be reloaded");
-    assert_eq!(interrupt(run).0, 0);
+    assert_eq!(run.interrupt().0, 0);
 }
 
 #[test]

@@ -1,9 +1,11 @@
 //! The control API over HTTPS: the server, the subcommands as its clients, and renewals.
 
-use crate::{kit::assert_contains, pool_access::Driver};
+use crate::{
+    kit::{Driver, assert_contains},
+    pool_access::start_with_owner,
+};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use std::{
-    fs,
     io::{Read, Write},
     net::TcpStream,
 };
@@ -44,12 +46,14 @@ fn start(ca: &Ca) -> Driver {
         ("tls.key", &key),
         ("ca.crt", &bundle),
     ];
-    Driver::start(FLEET, &files, TLS)
+    start_with_owner(FLEET, &files, TLS)
 }
 
 /// Runs `evenkeel status`, and returns its exit status and all its output.
 fn status(driver: &Driver, url: &str, ca: Option<(&str, &str)>) -> (i32, String) {
-    let mut command = driver.command(&["status", url, "--token-file", "owner"]);
+    let mut command = driver
+        .machine
+        .command(&["status", url, "--token-file", "owner"]);
     match ca {
         Some(("--ca-file", file)) => command.args(["--ca-file", file]),
         Some((variable, value)) => command.env(variable, value),
@@ -90,8 +94,8 @@ fn subcommands_and_executors_trust_a_custom_ca() {
 #[test]
 fn usual_mistakes_are_explained() {
     let driver = start(&Ca::new("first"));
-    let plain = Driver::start(FLEET, &[], "");
-    driver.write("other.crt", &Ca::new("other").0.pem());
+    let plain = start_with_owner(FLEET, &[], "");
+    driver.machine.write("other.crt", &Ca::new("other").0.pem());
     let (url, ca) = (&*driver.url, Some(("--ca-file", "ca.crt")));
     let http = url.replace("https:", "http:");
     let by_name = url.replace("127.0.0.1", "localhost");
@@ -139,13 +143,15 @@ fn driver_reports_mismatched_files_and_a_usable_url() {
         ("tls.key", &key),
         ("ca.crt", &other),
     ];
-    let driver = Driver::start(
+    let driver = start_with_owner(
         FLEET,
         &files,
         &format!("{TLS} --advertise https://localhost"),
     );
     assert_eq!(driver.url, "https://localhost");
-    driver.wait_for_log("the server's certificate is not signed by a CA in ca.crt");
+    driver
+        .run
+        .wait_for_output("the server's certificate is not signed by a CA in ca.crt");
     let run = "run fleet.yaml --state other --listen 127.0.0.1:0 --tls-cert-file tls.key --tls-key-file tls.crt";
     let (_, _, err) = driver.machine.run(&Vec::from_iter(run.split(' ')));
     assert_contains(&err, "swapped?");
@@ -168,20 +174,20 @@ fn renewal_applies_only_once_the_pair_is_complete() {
         ),
         (&chain[..], "does not belong to the first certificate"),
     ] {
-        driver.write("tls.crt", text);
+        driver.machine.write("tls.crt", text);
         driver.wait_for_status(|status| status.contains(problem));
         assert!(is_signed_by(&old));
     }
-    driver.write("tls.key", &key);
+    driver.machine.write("tls.key", &key);
     driver.wait_for_status(|status| !status.contains("Problem"));
     assert!(is_signed_by(&new) && !is_signed_by(&old));
 
-    driver.write("ca.crt", &new.0.pem());
-    driver.wait_for_log("reloaded the CA");
+    driver.machine.write("ca.crt", &new.0.pem());
+    driver.run.wait_for_output("reloaded the CA");
     assert_eq!(driver.machine.run(&["kill", "warm", "1-1"]).0, 0);
     let has_new_ca = |out: &str| out.contains(&new.0.pem());
     driver.machine.until(&["logs", "warm", "1-2"], has_new_ca);
-    let log = fs::read_to_string(driver.machine.path().join("log")).expect("text");
+    let log = driver.run.output();
     assert!(
         !log.contains("BEGIN") && !log.contains("will reject"),
         "{log}"

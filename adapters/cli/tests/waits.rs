@@ -1,92 +1,11 @@
 //! A run exits when its time limit expires or after one Ctrl-C, whatever it is waiting for.
 
-use crate::server::{kubeconfig, serve};
-use std::{
-    fs::{self, File},
-    path::{Path, PathBuf},
-    process::{Child, Command, Stdio},
-    thread,
-    time::{Duration, Instant},
+use crate::{
+    kit::{Run, SOON, TIMEOUT},
+    server::{kubeconfig, serve},
 };
-
-const TIMEOUT: Duration = Duration::from_secs(60);
-/// Timeout for something that should happen immediately, with a margin for busy machines.
-pub const SOON: Duration = Duration::from_secs(15);
-
-/// A running command whose standard output and standard error go to one file.
-pub struct Run {
-    child: Child,
-    output: PathBuf,
-}
-
-impl Run {
-    pub fn start(dir: &Path, args: &[&str]) -> Self {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
-        command.args(args).current_dir(dir);
-        Self::spawn(dir, &mut command)
-    }
-
-    /// Spawns `command`, with its output in a file in `dir`.
-    pub fn spawn(dir: &Path, command: &mut Command) -> Self {
-        static RUNS: std::sync::atomic::AtomicU32 = std::sync::atomic::AtomicU32::new(0);
-        let number = RUNS.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-        let output = dir.join(format!("output-{number}"));
-        let file = File::create(&output).expect("a file");
-        let child = command
-            .stdin(Stdio::null())
-            .stdout(file.try_clone().expect("the file can be duplicated"))
-            .stderr(file)
-            .spawn();
-        Self {
-            child: child.expect("the process starts"),
-            output,
-        }
-    }
-
-    fn read_output(&self) -> String {
-        fs::read_to_string(&self.output).expect("text")
-    }
-
-    /// Waits until the output contains `expected`, and returns all output so far.
-    pub fn wait_for_output(&self, expected: &str) -> String {
-        let deadline = Instant::now() + TIMEOUT;
-        loop {
-            let output = self.read_output();
-            if output.contains(expected) {
-                return output;
-            }
-            assert!(Instant::now() < deadline, "{expected} is not in {output}");
-            thread::sleep(Duration::from_millis(50));
-        }
-    }
-
-    pub fn signal(&self, signal: &str) {
-        let pid = self.child.id().to_string();
-        let sent = Command::new("kill").args([signal, &pid]).status();
-        assert!(sent.expect("kill runs").success());
-    }
-
-    /// Waits for the process to exit, and returns its exit status and all its output.
-    pub fn wait_for_exit(mut self, within: Duration) -> (i32, String) {
-        let deadline = Instant::now() + within;
-        loop {
-            if let Some(status) = self.child.try_wait().expect("the test owns the process") {
-                return (status.code().unwrap_or(-1), self.read_output());
-            }
-            if Instant::now() > deadline {
-                let _ = self.child.kill();
-                panic!("the process did not exit: {}", self.read_output());
-            }
-            thread::sleep(Duration::from_millis(50));
-        }
-    }
-}
-
-/// Sends one Ctrl-C, and waits for the run to exit.
-pub fn interrupt(run: Run) -> (i32, String) {
-    run.signal("-INT");
-    run.wait_for_exit(SOON)
-}
+use rustix::process::Signal;
+use std::{fs, path::Path, thread};
 
 /// Starts a mock API server that responds to every request with `code`, or never if `code` is 0.
 /// With `serves_version`, `/version` succeeds. Returns the file name of a kubeconfig for the
@@ -161,7 +80,7 @@ fn failing_or_silent_server_does_not_block_exit() {
             .wait_for_output(expected[0])
             .contains("time limit reached");
         if !is_timed && status != 3 {
-            run.signal("-INT");
+            run.signal(Signal::INT);
         }
         let (exit_status, output) = run.wait_for_exit(SOON);
         assert_eq!(exit_status, status, "{name}: {output}");
