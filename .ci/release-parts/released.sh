@@ -1,13 +1,24 @@
 #!/usr/bin/env bash
-# API compatibility: the released library's tests call each of its functions, and must still compile against this version.
+# API compatibility: the tests and examples of each release call its public functions, and must still compile against this version.
 source .ci/lib/common.sh
 
 copy=$PWD/target/released
-# The tests include one script of the dashboard, which has been renamed since.
-paths=(adapters/tests examples/wordcount sim/examples adapters/src/http/dashboard/script/words.js)
-for commit in 3e5f0e9 d1c0085; do
+
+# check_release COMMIT: checks the `targets` of this version, with the files in `paths` taken from that commit.
+check_release() {
   rm -rf "$copy"
   git clone -q --shared . "$copy"
-  git -C "$copy" checkout -q "$commit" -- "${paths[@]}"
-  (cd "$copy" && CARGO_TARGET_DIR=$PWD/.. cargo check --workspace --test outside --bin wordcount --example own_engine)
-done
+  git -C "$copy" checkout -q "$1" -- "${paths[@]}"
+  # Released programs use deprecated names; omit those warnings.
+  (cd "$copy" && CARGO_TARGET_DIR=$PWD/.. cargo check --workspace --message-format short "${targets[@]}" 2>&1 | sed '/use of deprecated/d')
+}
+
+targets=(--test outside --bin wordcount --example own_engine)
+# The tests include one script of the dashboard, which has been renamed since.
+paths=(adapters/tests examples/wordcount sim/examples adapters/src/http/dashboard/script/words.js)
+check_release 3e5f0e9
+check_release d1c0085
+
+targets+=(--test conformance --test lives --example engine_test --example fake_cluster)
+paths=(adapters/{tests,examples} core/tests examples/wordcount sim/examples tests/conformance/{src,tests})
+check_release 93575a1c
