@@ -1,29 +1,8 @@
-//! Checks the dependency policy: licenses are compatible with Apache-2.0, the registry is the only
-//! source, no dependency needs a newer Rust version, and workspace crates depend only on inner
-//! layers.
+//! Checks that no dependency needs a newer Rust version, and that workspace crates depend only on
+//! inner layers. `deny.toml` restricts the licenses and sources of dependencies.
 
 use cargo_metadata::{Metadata, MetadataCommand, Package};
-use spdx::{Expression, ParseMode};
 use std::{collections::BTreeMap, process::Command};
-
-/// Licenses that place no burden on users who link the code.
-const ALLOWED: [&str; 14] = [
-    "0BSD",
-    "Apache-2.0",
-    "BSD-2-Clause",
-    "BSD-3-Clause",
-    "BSL-1.0",
-    "CC0-1.0",
-    "CDLA-Permissive-2.0",
-    "ISC",
-    "MIT",
-    "MPL-2.0",
-    // Only used by fuzzing builds.
-    "NCSA",
-    "Unicode-3.0",
-    "Unlicense",
-    "Zlib",
-];
 
 fn metadata() -> Metadata {
     let root = concat!(env!("CARGO_MANIFEST_DIR"), "/../Cargo.toml");
@@ -33,65 +12,6 @@ fn metadata() -> Metadata {
         .other_options(offline)
         .exec()
         .expect("cargo metadata succeeds")
-}
-
-/// Returns why a license expression is not acceptable, or `None` if it is.
-fn license_error(license: Option<&str>) -> Option<String> {
-    let text = license.unwrap_or_default();
-    let Ok(expression) = Expression::parse_mode(text, ParseMode::LAX) else {
-        return Some(format!("{text:?} is not a valid license expression"));
-    };
-    let allowed = expression.evaluate(|requirement| {
-        let id = requirement.license.id();
-        id.is_some_and(|id| ALLOWED.contains(&id.name))
-    });
-    (!allowed).then(|| format!("{text:?} is not an allowed license"))
-}
-
-#[test]
-fn every_license_is_allowed() {
-    let refused: Vec<String> = metadata()
-        .packages
-        .iter()
-        .filter_map(|package| {
-            Some(format!(
-                "{}: {}",
-                package.name,
-                license_error(package.license.as_deref())?
-            ))
-        })
-        .collect();
-    assert!(refused.is_empty(), "{refused:#?}");
-}
-
-#[test]
-fn disallowed_license_is_detected() {
-    assert_eq!(license_error(Some("MIT OR GPL-3.0-only")), None);
-    assert_eq!(license_error(Some("Apache-2.0 WITH LLVM-exception")), None);
-    for bad in [
-        Some("GPL-3.0-only"),
-        Some("MIT AND AGPL-3.0-only"),
-        Some("whatever"),
-        None,
-    ] {
-        assert!(license_error(bad).is_some(), "{bad:?}");
-    }
-}
-
-#[test]
-fn everything_comes_from_the_registry() {
-    let foreign: Vec<String> = metadata()
-        .packages
-        .iter()
-        .filter(|package| {
-            !package
-                .source
-                .as_ref()
-                .is_none_or(|source| source.is_crates_io())
-        })
-        .map(|package| format!("{} from {:?}", package.name, package.source))
-        .collect();
-    assert!(foreign.is_empty(), "{foreign:#?}");
 }
 
 #[test]
