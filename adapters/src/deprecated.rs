@@ -155,19 +155,19 @@ mod fake {
         #[deprecated = "renamed to `send_write`"]
         #[doc(hidden)]
         pub fn send_effect(&mut self, fleet: &str, request: &Request) -> Outcome {
-            self.send_write(fleet, request)
+            self.send_write(fleet, request).into()
         }
 
         #[deprecated = "renamed to `resolve_conflict`"]
         #[doc(hidden)]
         pub fn look_after(&mut self, fleet: &str, request: &Request) -> Outcome {
-            self.resolve_conflict(fleet, request)
+            self.resolve_conflict(fleet, request).into()
         }
 
         #[deprecated = "renamed to `get_existing_pod`"]
         #[doc(hidden)]
         pub fn look(&mut self, fleet: &str, name: &str) -> Outcome {
-            self.get_existing_pod(fleet, name)
+            self.get_existing_pod(fleet, name).into()
         }
     }
 }

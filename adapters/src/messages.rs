@@ -9,9 +9,9 @@ use crate::{
 use evenkeel_core::{
     Details, Group, Span, Status,
     details::Reason,
-    encoded::PodFlag,
     ends,
-    input::{Failure, Outcome, Refusal},
+    input::{self, Failure},
+    observed::{Outcome, Refusal},
     output::{Action, Cause, Notice},
     plan::{Class, Finding},
 };
@@ -117,34 +117,41 @@ pub fn action(action: &Action) -> String {
 }
 
 /// Describes an unsuccessful outcome. Returns `None` for a successful one.
-pub fn trouble(outcome: &Outcome) -> Option<String> {
+pub fn trouble(outcome: &input::Outcome) -> Option<String> {
+    outcome_error(&outcome.clone().into())
+}
+
+/// Like [`trouble`], for the extensible type.
+pub(crate) fn outcome_error(outcome: &Outcome) -> Option<String> {
     Some(match outcome {
         Outcome::Done { .. } | Outcome::Absent => return None,
-        Outcome::Exists(Some(pod)) if pod.has(PodFlag::LabelsChanged) => {
+        Outcome::Exists(Some(pod)) if pod.conditions.labels_changed => {
             "the pod's evenkeel.dev labels were removed or changed at admission".to_owned()
         }
         Outcome::Exists(_) => "the name is taken".to_owned(),
-        Outcome::Changed => "the object was modified concurrently".to_owned(),
+        Outcome::Conflict => "the object was modified concurrently".to_owned(),
         Outcome::Refused(refusal) => format!("refused: {}", self::refusal(refusal)),
-        Outcome::Unclear(error) => format!("outcome unknown: {}", failure(error)),
+        Outcome::Unclear(error) => format!("outcome unknown: {}", failure(&error.failure)),
+        other => format!("{other:?}"),
     })
 }
 
 fn refusal(refusal: &Refusal) -> String {
     match refusal {
-        Refusal::NotSent(error) => format!("not sent, {}", failure(error)),
+        Refusal::NotSent(error) => format!("not sent, {}", failure(&error.failure)),
         Refusal::TooLate => "the lease had expired".to_owned(),
         Refusal::Throttled {
             retry_after_ms: Some(millis),
         } => format!("throttled for {}", span(Span(*millis))),
         Refusal::Throttled { .. } => "throttled".to_owned(),
         Refusal::Quota(_)
-        | Refusal::NotPermitted(_)
+        | Refusal::NotPermitted(..)
         | Refusal::Forbidden(_)
         | Refusal::Invalid(_) => of_refusal(refusal.message().unwrap_or_default()),
         Refusal::QuotaRace => "conflict with a concurrent write".to_owned(),
         Refusal::NamespaceGone => "the namespace is terminating or missing".to_owned(),
         Refusal::Unauthorized => failure(&Failure::Unauthorized),
+        other => format!("{other:?}"),
     }
 }
 

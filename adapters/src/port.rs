@@ -25,6 +25,7 @@ use evenkeel_core::{
     Name, Revision, Uid,
     config::GroupConfig,
     input::{Failure, Grant, Listing, Outcome, WatchEnd, WatchEvent},
+    observed,
 };
 use futures::stream::{self, BoxStream, StreamExt as _};
 use jiff::Timestamp;
@@ -36,8 +37,15 @@ use std::{collections::BTreeMap, io, time::Duration};
 /// Implementations must not retry on their own; the core decides what to retry and when. If a
 /// future is dropped, its request may or may not have taken effect.
 ///
+/// The fleet calls [`list_pods`](Self::list_pods), [`watch_pods`](Self::watch_pods) and
+/// [`submit`](Self::submit), which return the extensible types of [`observed`]. By default they
+/// convert the results of [`list`](Self::list), [`watch`](Self::watch) and
+/// [`execute`](Self::execute). Override them to report what only those types can express.
+///
 /// A wrapper around another cluster must also forward the provided methods. Their defaults describe
-/// a cluster without the capability, so a wrapper that omits one compiles but loses it.
+/// a cluster without the capability, so a wrapper that omits one compiles but loses it. A wrapper
+/// that intercepts `list`, `watch` or `execute` must keep the default of its counterpart, or
+/// intercept that too.
 #[async_trait]
 pub trait Cluster: Send + Sync + 'static {
     /// Returns the fleet's name.
@@ -81,6 +89,34 @@ pub trait Cluster: Send + Sync + 'static {
 
     /// Sends one request, without retries, and returns its outcome.
     async fn execute(&self, request: Request) -> Outcome;
+
+    /// Like [`list_within`](Self::list_within), with extensible types.
+    ///
+    /// # Errors
+    /// A request failed or timed out.
+    async fn list_pods(
+        &self,
+        options: ListParams,
+        timeout: Duration,
+    ) -> Result<observed::Listing, observed::Error> {
+        Ok(self.list_within(options, timeout).await?.into())
+    }
+
+    /// Like [`watch`](Self::watch), with extensible types.
+    ///
+    /// # Errors
+    /// The watch could not be opened.
+    async fn watch_pods(
+        &self,
+        from: Revision,
+    ) -> Result<BoxStream<'static, observed::WatchEvent>, observed::WatchEnd> {
+        Ok(self.watch(from).await?.map(Into::into).boxed())
+    }
+
+    /// Like [`execute`](Self::execute), with an extensible outcome.
+    async fn submit(&self, request: Request) -> observed::Outcome {
+        self.execute(request).await.into()
+    }
 
     /// Returns the container to resize and its new memory request for the given limit. If `None`,
     /// both are derived from the group's template.

@@ -1,6 +1,6 @@
 //! Flight records: a controller's inputs and outputs, recorded for replay.
 //!
-//! The first line is a [`Head`], and each further line is a [`Step`]. The writer chooses the
+//! The first line is a [`Head`], and each further line is an [`Entry`]. The writer chooses the
 //! encoding (the `evenkeel` crate writes JSON). The core never sees pod templates, so a record
 //! contains no secrets.
 
@@ -8,6 +8,7 @@ use crate::{
     config::{Config, GroupConfig},
     controller::Controller,
     input::Input,
+    observed,
     output::Output,
     types::{Group, Name, Time},
 };
@@ -48,6 +49,32 @@ impl Head {
 }
 
 /// One input and all outputs that it produced.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Entry {
+    /// The time of the input.
+    pub at: Time,
+    /// The input that the controller handled.
+    pub input: observed::Input,
+    /// The outputs that the controller produced.
+    pub outputs: Vec<Output>,
+}
+
+impl Entry {
+    /// Creates an entry.
+    #[must_use]
+    pub fn new(at: Time, input: observed::Input, outputs: Vec<Output>) -> Self {
+        Self { at, input, outputs }
+    }
+}
+
+impl From<Step> for Entry {
+    fn from(step: Step) -> Self {
+        Self::new(step.at, step.input.into(), step.outputs)
+    }
+}
+
+/// Like an [`Entry`], with an [`input::Input`](Input). It reads the same lines.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Step {
     /// The time of the input.
@@ -101,9 +128,9 @@ impl Replay {
     ///
     /// # Errors
     /// Returns the first [`Difference`] if the outputs do not match the record.
-    pub fn step(&mut self, step: &Step) -> Result<(), Difference> {
+    pub fn apply(&mut self, step: &Entry) -> Result<(), Difference> {
         self.steps += 1;
-        self.controller.handle(step.at, step.input.clone());
+        self.controller.observe(step.at, step.input.clone());
         let replayed: Vec<Output> = std::iter::from_fn(|| self.controller.poll()).collect();
         let output_count = replayed.len().max(step.outputs.len());
         let first_difference = (0..output_count).find(|n| replayed.get(*n) != step.outputs.get(*n));
@@ -114,10 +141,18 @@ impl Replay {
             step: self.steps,
             at: step.at.0,
             output: output + 1,
-            input: Box::new(step.input.clone()),
+            input: Box::new(step.input.clone().into()),
             recorded: step.outputs.get(output).cloned().map(Box::new),
             replayed: replayed.get(output).cloned().map(Box::new),
         })
+    }
+
+    /// Like [`apply`](Self::apply), for a [`Step`].
+    ///
+    /// # Errors
+    /// Returns the first [`Difference`] if the outputs do not match the record.
+    pub fn step(&mut self, step: &Step) -> Result<(), Difference> {
+        self.apply(&step.clone().into())
     }
 
     /// Applies a change of group configs that was recorded before the next step.

@@ -1,8 +1,12 @@
 //! Controller inputs: timer wakeups, the engine's requests and reports, lease results, and events
 //! and responses from the cluster.
+//!
+//! [`Input`], [`Listing`], [`WatchEvent`], [`WatchEnd`], [`PodView`], [`Outcome`] and [`Refusal`]
+//! cannot grow. The controller converts them on entry to their extensible counterparts in
+//! [`observed`](crate::observed), which new code should use.
 
 use crate::{
-    encoded::Denial,
+    observed::Denial,
     output::Cause,
     types::{ActionId, ExecutorId, Group, Name, RequestId, Revision, Time, Uid},
 };
@@ -141,7 +145,7 @@ pub enum EngineReport {
     },
     /// A metric of the executor: `memory` in bytes (SIZE), `tasks` completed so far, or any metric
     /// that a rollout policy uses (ROLL). Names that start with [`CLUSTER`](Self::CLUSTER) are
-    /// reserved for [values observed in the cluster](crate::encoded::ClusterMetric).
+    /// reserved for [values observed in the cluster](crate::observed::ClusterMetric).
     Metric {
         /// The executor's id.
         executor: ExecutorId,
@@ -459,7 +463,7 @@ pub struct PodView {
     /// Whether another container exited with a non-zero code.
     pub sidecar_failed: bool,
     /// The distinct waiting reasons of containers and init containers, the main container's first
-    /// (GROW-6). Also carries the pod's [flags](crate::encoded::PodFlag).
+    /// (GROW-6). Also carries the pod's [conditions](crate::observed::Conditions).
     #[serde(default)]
     pub waiting: Vec<Name>,
     /// The main container's memory limits, or `None` unless it has both a request and a limit
@@ -585,18 +589,30 @@ pub enum Outcome {
     /// 409 AlreadyExists, with the pod that a follow-up GET returned. `None` if the GET found
     /// nothing or, for a claim, nothing that this fleet may use. If the GET itself fails, the
     /// outcome is `Unclear` instead. Also reports a new pod whose
-    /// [labels were changed](crate::encoded::PodFlag::LabelsChanged).
+    /// [labels were changed](crate::observed::Conditions::labels_changed).
     Exists(Option<Box<PodView>>),
     /// 404: the object does not exist. Deletes go to the store, not to a cache, so this counts as
     /// observing the removal.
     Absent,
-    /// 409 Conflict: the precondition failed, and the action had no effect.
+    /// The earlier name of [`Conflict`](Self::Conflict).
+    #[deprecated = "use `Outcome::Conflict`"]
     Changed,
     /// The action definitely had no effect.
     Refused(Refusal),
     /// The action may or may not have taken effect: 500, 502, 503, 504, a timeout, or a connection
     /// lost after the first byte was sent.
     Unclear(Failure),
+}
+
+impl Outcome {
+    /// 409 Conflict: the precondition failed, and the action had no effect. Use it like a variant,
+    /// also in patterns.
+    #[allow(
+        deprecated,
+        non_upper_case_globals,
+        reason = "this is a second name for a variant"
+    )]
+    pub const Conflict: Self = Self::Changed;
 }
 
 /// Why an action definitely had no effect.

@@ -8,6 +8,7 @@
 //!   [`Snapshot::apply`].
 //! - [`Controller`] is the state machine that drives both, turning inputs into outputs. Production,
 //!   the simulator and the tests all run this same code.
+//! - [`observed`] has the inputs, and [`output`] the outputs.
 //! - [`flight`] records inputs and outputs, and replays them.
 #![forbid(unsafe_code)]
 
@@ -15,10 +16,13 @@ pub mod config;
 pub mod controller;
 mod deprecated;
 pub mod details;
+#[doc(hidden)]
+#[deprecated = "use `observed`"]
 pub mod encoded;
 pub mod ends;
 pub mod flight;
 pub mod input;
+pub mod observed;
 pub mod output;
 pub mod plan;
 mod reconcile;

@@ -5,8 +5,8 @@ use evenkeel_core::{
     Config, Span,
     config::EngineMode,
     details::Reason,
-    encoded::Denial,
     input::{KillReason, Outcome, Phase, Refusal},
+    observed::Denial,
     plan::Unmet,
 };
 
@@ -113,8 +113,7 @@ fn old_pod_without_labels_is_foreign() {
     let mut harness = Harness::start(1, Vec::new());
     let mut view = pod(FIRST_EXECUTOR, 5, Phase::Running);
     (view.labels, view.age_ms) = (Default::default(), 60_000);
-    view.waiting
-        .push(evenkeel_core::encoded::PodFlag::LabelsChanged.entry());
+    view.waiting.push("LabelsChanged".into());
     harness.respond(Outcome::Exists(Some(Box::new(view))));
     assert_eq!(harness.lost()[0].1.name(), "create_rejected");
     assert_eq!(harness.deletes(), []);

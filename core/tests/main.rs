@@ -6,6 +6,7 @@ mod details;
 mod ends;
 mod harness;
 mod large;
+mod observed;
 mod purity;
 mod reporting;
 mod scenarios;

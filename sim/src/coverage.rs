@@ -3,8 +3,9 @@
 
 use crate::test_case::Kind;
 use evenkeel::core::{
-    Input, Output, Span, Time,
+    Output, Span, Time,
     input::{Checkpoint, LeaseResult},
+    observed::Input,
     output::{Cause, Notice, Why},
     plan::{Finding, Status, Unmet},
 };

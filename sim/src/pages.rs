@@ -48,7 +48,7 @@ pub fn builder(name: &str, case: &TestCase, recorder: &Recorder) -> Builder {
         while let Some((died, process)) = deaths.next_if(|(died, _)| *died < step.world) {
             builder.dies(process, died);
         }
-        builder.step(step.process, step.world, &step.step);
+        builder.record(step.process, step.world, &step.step);
     }
     for (died, process) in deaths {
         builder.dies(process, died);

@@ -25,7 +25,7 @@ pub struct Step {
     /// Simulation time of the step.
     pub world: Time,
     /// The input and outputs, timed by the process's local clock.
-    pub step: flight::Step,
+    pub step: flight::Entry,
 }
 
 impl Recorder {

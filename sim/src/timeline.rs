@@ -2,8 +2,9 @@
 
 use crate::recorder::Recorder;
 use evenkeel::core::{
-    Input, Output, Time,
-    input::{EngineReport, Outcome, PodView, WatchEvent},
+    Output, Time,
+    input::EngineReport,
+    observed::{Input, Outcome, PodView, Report, WatchEvent},
     output::Action,
 };
 
@@ -68,7 +69,7 @@ fn input(input: &Input) -> Option<String> {
             "desired: {}",
             serde_json::to_string(change).unwrap_or_default()
         ),
-        Input::Engine(report) => match report {
+        Input::Report(Report::Engine(report)) => match report {
             EngineReport::Registered(id) => format!("{id} registered"),
             other => format!("{other:?}"),
         },
@@ -85,7 +86,7 @@ fn input(input: &Input) -> Option<String> {
                     entries.join("; ")
                 )
             }
-            Err(failure) => format!("list failed: {failure:?}"),
+            Err(error) => format!("list failed: {:?}", error.failure),
         },
         Input::Watched { event, .. } => match event {
             WatchEvent::Seen(view) => format!("seen {}", describe_pod(view)),
@@ -93,6 +94,7 @@ fn input(input: &Input) -> Option<String> {
             WatchEvent::Bookmark(_) => return None,
             WatchEvent::Undecodable(name) => format!("cannot decode {name}"),
             WatchEvent::Ended(end) => format!("watch ended: {end:?}"),
+            other => format!("{other:?}"),
         },
         Input::Answered { action, outcome } => match outcome {
             Outcome::Done { revision, .. } => format!(
@@ -103,6 +105,7 @@ fn input(input: &Input) -> Option<String> {
             Outcome::Exists(Some(view)) => format!("#{} exists: {}", action.0, describe_pod(view)),
             other => format!("#{} {other:?}", action.0),
         },
+        other => format!("{other:?}"),
     })
 }
 

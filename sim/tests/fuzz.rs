@@ -1,6 +1,6 @@
 //! Checks that no input, however malformed, makes the core violate an invariant or panic.
 
-use evenkeel::core::{Controller, Input, Span, Time};
+use evenkeel::core::{Controller, Span, Time, observed::Input};
 use evenkeel_sim::{
     generate::{self, Mix, Size},
     invariants::properties,
@@ -43,7 +43,7 @@ fn check_distorted_inputs(seeds: Range<u64>) {
             let mut input = serde_json::to_value(&step.step.input).expect("input should serialize");
             distort(&mut input, &mut rng);
             let input: Input = serde_json::from_value(input).unwrap_or(step.step.input);
-            controller.handle(at, input.clone());
+            controller.observe(at, input.clone());
             while controller.poll().is_some() {}
             if rng.u8(0..4) == 0 {
                 let result = properties::check_all(&controller, &input);

@@ -2,8 +2,8 @@
 //! only place that does so.
 
 use evenkeel_core::{
-    encoded::Denial,
-    input::{Failure, Outcome, Refusal},
+    input::{self, Failure},
+    observed::{Denial, Outcome, Refusal},
 };
 
 /// An error response, built from the Kubernetes `Status` body and the HTTP headers.
@@ -70,11 +70,11 @@ pub fn outcome(write: Write, response: &Refused) -> Outcome {
         // A proxy's own error page reveals nothing about the pod, except for 413 (too large) and
         // 429 (throttled).
         (code @ 400..500, _) if response.is_foreign() && !matches!(code, 413 | 429) => {
-            Outcome::Unclear(Failure::Server(code))
+            Outcome::Unclear(Failure::Server(code).into())
         }
         (403, _) => Outcome::Refused(classify_forbidden(write, response)),
         // A proxy in front of an unavailable API server returns 404 for every request.
-        (404, _) if !response.is_absent() => Outcome::Unclear(Failure::Server(404)),
+        (404, _) if !response.is_absent() => Outcome::Unclear(Failure::Server(404).into()),
         // A POST returns 404 if the namespace is missing.
         (404, Write::Create) => Outcome::Refused(Refusal::NamespaceGone),
         // Older servers have no `resize` subresource, so this 404 does not mean that the pod is
@@ -90,10 +90,10 @@ pub fn outcome(write: Write, response: &Refused) -> Outcome {
         (409, Write::Patch | Write::Resize) if response.message.contains("has been modified;") => {
             Outcome::Refused(Refusal::QuotaRace)
         }
-        (409, _) => Outcome::Changed,
+        (409, _) => Outcome::Conflict,
         // A PATCH with a different UID fails this way, because the field is immutable.
         (422, Write::Patch | Write::Resize) if response.message.contains("metadata.uid") => {
-            Outcome::Changed
+            Outcome::Conflict
         }
         (429, _) => Outcome::Refused(Refusal::Throttled {
             retry_after_ms: response.retry_after_ms,
@@ -112,7 +112,7 @@ pub fn outcome(write: Write, response: &Refused) -> Outcome {
         (400..500, _) => Outcome::Refused(Refusal::Invalid(message())),
         // A 5xx may have taken effect. A code below 400 comes from a proxy, not from the API
         // server.
-        (code, _) => Outcome::Unclear(Failure::Server(code)),
+        (code, _) => Outcome::Unclear(Failure::Server(code).into()),
     }
 }
 
@@ -129,10 +129,14 @@ fn admission_refusal(write: Write, response: &Refused) -> Option<Refusal> {
     let webhook_busy = webhook_denied && matches!(response.code, 429 | 500..);
     match write {
         Write::Create if quota_timed_out => Some(Refusal::Quota(message())),
-        _ if quota_timed_out => Some(Denial::ServerNotReady.refusal(&response.message)),
-        _ if webhook_failed || webhook_busy => {
-            Some(Denial::WebhookFailing.refusal(&response.message))
-        }
+        _ if quota_timed_out => Some(Refusal::NotPermitted(
+            Denial::ServerNotReady,
+            response.message.as_str().into(),
+        )),
+        _ if webhook_failed || webhook_busy => Some(Refusal::NotPermitted(
+            Denial::WebhookFailing,
+            response.message.as_str().into(),
+        )),
         _ if webhook_denied && !matches!(response.code, 400 | 403 | 422) => {
             Some(Refusal::Forbidden(message()))
         }
@@ -164,18 +168,24 @@ fn classify_forbidden(write: Write, response: &Refused) -> Refusal {
     // These classes are cluster-scoped, and often installed separately from the fleet. The messages
     // come from the admission plugins `priority` and `runtimeclass`.
     if contains("is forbidden: no PriorityClass with name ") {
-        return Denial::PriorityClassMissing.refusal(&response.message);
+        return Refusal::NotPermitted(
+            Denial::PriorityClassMissing,
+            response.message.as_str().into(),
+        );
     }
     if contains("is forbidden: pod rejected: RuntimeClass \"") && contains("\" not found") {
-        return Denial::RuntimeClassMissing.refusal(&response.message);
+        return Refusal::NotPermitted(
+            Denial::RuntimeClassMissing,
+            response.message.as_str().into(),
+        );
     }
-    if Refusal::IN_TROUBLE.iter().any(|text| contains(text)) {
-        return Denial::ServerNotReady.refusal(&response.message);
+    if input::Refusal::IN_TROUBLE.iter().any(|text| contains(text)) {
+        return Refusal::NotPermitted(Denial::ServerNotReady, response.message.as_str().into());
     }
     // A server that has just started denies everyone but administrators until it has loaded its
     // roles.
     if write == Write::Create && contains("cannot create resource") {
-        return Denial::Permission.refusal(&response.message);
+        return Refusal::NotPermitted(Denial::Permission, response.message.as_str().into());
     }
     // The node is gone, and its pods will follow, or the node is too small for the new size.
     // Neither is a permission problem.
@@ -258,7 +268,10 @@ mod tests {
             Outcome::Refused(Refusal::NamespaceGone)
         );
         let unpermitted = r#"pods is forbidden: User "nobody-much" cannot create resource "pods" in API group "" in the namespace "default""#;
-        let held = Outcome::Refused(Refusal::NotPermitted(unpermitted.into()));
+        let held = Outcome::Refused(Refusal::NotPermitted(
+            Denial::Permission,
+            unpermitted.into(),
+        ));
         assert_eq!(forbidden(unpermitted), held);
         for message in [
             r#"pods "a" is forbidden: failed quota: cpu: must specify limits.cpu for: main"#,
@@ -299,7 +312,7 @@ mod tests {
             ),
         ] {
             let refusal = classify_forbidden(Write::Create, &refused(403, "Forbidden", message));
-            assert_eq!(refusal.denial(), Some((denial, message)));
+            assert_eq!(refusal, Refusal::NotPermitted(denial, message.into()));
         }
     }
 
@@ -312,8 +325,7 @@ mod tests {
             r#"pods "a" is forbidden: unable to CREATE /v1, Resource=pods at this time because there was an error enforcing limit ranges"#,
         ] {
             for write in [Write::Create, Write::Delete, Write::Patch, Write::Resize] {
-                let retryable = Refusal::NotPermitted(message.into());
-                assert_eq!(retryable.denial(), Some((Denial::ServerNotReady, message)));
+                let retryable = Refusal::NotPermitted(Denial::ServerNotReady, message.into());
                 let response = refused(403, "Forbidden", message);
                 assert_eq!(outcome(write, &response), Outcome::Refused(retryable));
             }
@@ -334,8 +346,7 @@ mod tests {
                 (500, webhook_denied),
                 (503, webhook_denied),
             ] {
-                let retryable = Refusal::NotPermitted(message.into());
-                assert_eq!(retryable.denial(), Some((Denial::WebhookFailing, message)));
+                let retryable = Refusal::NotPermitted(Denial::WebhookFailing, message.into());
                 assert_eq!(
                     outcome(write, &refused(code, "Unknown", message)),
                     Outcome::Refused(retryable),
@@ -378,7 +389,7 @@ mod tests {
             assert_eq!(outcome(write, &timeout), throttled);
             // With these codes, the write may have taken effect despite Retry-After.
             for code in [500, 504] {
-                let unclear = Outcome::Unclear(Failure::Server(code));
+                let unclear = Outcome::Unclear(Failure::Server(code).into());
                 assert_eq!(outcome(write, &with_retry_after(code)), unclear);
             }
         }
@@ -434,7 +445,7 @@ mod tests {
         let page = |code| refused(code, "", "RBAC: access denied");
         for write in [Write::Create, Write::Delete, Write::Patch, Write::Resize] {
             for code in [400, 403, 404, 409, 422] {
-                let unclear = Outcome::Unclear(Failure::Server(code));
+                let unclear = Outcome::Unclear(Failure::Server(code).into());
                 assert_eq!(outcome(write, &page(code)), unclear);
                 assert_eq!(failure(&page(code)), Failure::Undecodable);
             }
@@ -466,22 +477,22 @@ mod tests {
         assert_eq!(outcome(Write::Create, &race), retryable);
         let uid = "Operation cannot be fulfilled on pods \"a\": Precondition failed: UID in precondition: 1, UID in object meta: 2";
         let uid = refused(409, "Conflict", uid);
-        assert_eq!(outcome(Write::Delete, &uid), Outcome::Changed);
-        assert_eq!(outcome(Write::Patch, &uid), Outcome::Changed);
+        assert_eq!(outcome(Write::Delete, &uid), Outcome::Conflict);
+        assert_eq!(outcome(Write::Patch, &uid), Outcome::Conflict);
         let immutable =
             r#"Pod "a" is invalid: metadata.uid: Invalid value: "1": field is immutable"#;
         let immutable = refused(422, "Invalid", immutable);
-        assert_eq!(outcome(Write::Patch, &immutable), Outcome::Changed);
+        assert_eq!(outcome(Write::Patch, &immutable), Outcome::Conflict);
         let message = immutable.message.as_str().into();
         let invalid = Outcome::Refused(Refusal::Invalid(message));
         assert_eq!(outcome(Write::Create, &immutable), invalid);
-        assert_eq!(outcome(Write::Resize, &immutable), Outcome::Changed);
+        assert_eq!(outcome(Write::Resize, &immutable), Outcome::Conflict);
         let busy = r#"Operation cannot be fulfilled on pods "a": the object has been modified; please apply your changes to the latest version and try again"#;
         let busy = refused(409, "Conflict", busy);
         for write in [Write::Patch, Write::Resize] {
             assert_eq!(outcome(write, &busy), retryable);
         }
-        assert_eq!(outcome(Write::Delete, &busy), Outcome::Changed);
+        assert_eq!(outcome(Write::Delete, &busy), Outcome::Conflict);
     }
 
     /// The messages were recorded from Kubernetes 1.36.3; `kube_server` reproduces them against a
@@ -529,7 +540,7 @@ mod tests {
             assert_eq!(create(code), invalid);
         }
         for code in [500, 502, 503, 504] {
-            assert_eq!(create(code), Outcome::Unclear(Failure::Server(code)));
+            assert_eq!(create(code), Outcome::Unclear(Failure::Server(code).into()));
         }
         assert_eq!(create(401), Outcome::Refused(Refusal::Unauthorized));
         let absent = refused(404, "NotFound", "m");
@@ -549,7 +560,7 @@ mod tests {
         }
         // An outcome must never claim more than the response proves.
         for code in [302, 404] {
-            assert_eq!(create(code), Outcome::Unclear(Failure::Server(code)));
+            assert_eq!(create(code), Outcome::Unclear(Failure::Server(code).into()));
         }
     }
 

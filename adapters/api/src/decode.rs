@@ -1,10 +1,11 @@
 //! Decodes the API's JSON into list results and watch events. An object that fails to decode does
 //! not affect the others.
 
-use super::{answer, claim::Claim, pod::Pod, status::Status, view::view, waits::Known};
+use super::{answer, claim::Claim, pod::Pod, status::Status, view::pod_view, waits::Known};
 use evenkeel_core::{
     Name, Revision, Uid,
-    input::{ClaimView, Failure, Outcome, PodView, WatchEnd, WatchEvent},
+    input::{ClaimView, Failure},
+    observed::{Outcome, PodView, WatchEnd, WatchEvent},
 };
 use jiff::Timestamp;
 use serde::Deserialize;
@@ -52,7 +53,7 @@ pub fn pod(
     pod.map_err(|error| error.to_string())
         .and_then(|pod| {
             known.see(&pod);
-            view(&pod, fleet, server_now).map_err(|error| error.to_string())
+            pod_view(&pod, fleet, server_now).map_err(|error| error.to_string())
         })
         .map_err(|error| {
             let name = name_in(json);
@@ -93,8 +94,8 @@ fn is_lost(claim: &[u8]) -> bool {
 /// created it and it is not being deleted.
 pub fn own_claim(body: &[u8], fleet: &str) -> Outcome {
     match serde_json::from_slice::<Claim>(body) {
-        Ok(claim) => claim.taken(fleet),
-        Err(_) => Outcome::Unclear(Failure::Undecodable),
+        Ok(claim) => claim.taken(fleet).into(),
+        Err(_) => Outcome::Unclear(Failure::Undecodable.into()),
     }
 }
 
@@ -117,7 +118,7 @@ pub fn event(line: &[u8], fleet: &str, server_now: Timestamp, known: &mut Known)
     // Fast path: almost all events are about pods, so decode those in a single pass.
     if let Ok(event) = serde_json::from_slice::<Event<Pod>>(line)
         && let "ADDED" | "MODIFIED" | "DELETED" = &*event.r#type
-        && let Ok(view) = view(&event.object, fleet, server_now)
+        && let Ok(view) = pod_view(&event.object, fleet, server_now)
     {
         known.see(&event.object);
         if event.r#type != "DELETED" {
@@ -153,7 +154,7 @@ fn bookmark(json: &[u8]) -> WatchEvent {
 fn watch_error(json: &[u8]) -> WatchEnd {
     match serde_json::from_slice::<Status>(json) {
         Ok(status) => gone(&status.refused(200, None)),
-        Err(_) => WatchEnd::Failed(Failure::Undecodable),
+        Err(_) => WatchEnd::Failed(Failure::Undecodable.into()),
     }
 }
 
@@ -161,7 +162,7 @@ fn watch_error(json: &[u8]) -> WatchEnd {
 pub fn gone(refused: &answer::Refused) -> WatchEnd {
     match answer::failure(refused) {
         Failure::Expired => WatchEnd::Expired,
-        failure => WatchEnd::Failed(failure),
+        failure => WatchEnd::Failed(failure.into()),
     }
 }
 
@@ -194,7 +195,7 @@ pub fn done(body: &[u8]) -> Outcome {
             uid: (!identity.uid.is_empty()).then(|| Uid::from(identity.uid.as_str())),
         },
         // The API server never sends such a body, so it came from a proxy.
-        None => Outcome::Unclear(Failure::Undecodable),
+        None => Outcome::Unclear(Failure::Undecodable.into()),
     }
 }
 
@@ -249,7 +250,7 @@ mod tests {
         let server_error = r#"{"kind":"Status","code":500,"reason":"InternalError"}"#;
         assert_eq!(
             line("ERROR", server_error),
-            WatchEvent::Ended(WatchEnd::Failed(Failure::Server(500)))
+            WatchEvent::Ended(WatchEnd::Failed(Failure::Server(500).into()))
         );
     }
 
@@ -308,7 +309,7 @@ mod tests {
         );
         assert_eq!(
             done(b"<html>sign in</html>"),
-            Outcome::Unclear(Failure::Undecodable)
+            Outcome::Unclear(Failure::Undecodable.into())
         );
     }
 }

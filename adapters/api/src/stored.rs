@@ -2,10 +2,7 @@
 //! object in any way, and a fleet finds its objects only by their labels (SEE-4).
 
 use super::{labels, pod::Metadata};
-use evenkeel_core::{
-    encoded::{Denial, PodFlag},
-    input::{Outcome, PodView},
-};
+use evenkeel_core::observed::{Denial, Outcome, PodView, Refusal};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -61,7 +58,7 @@ pub fn has_same_identity(manifest: &str, pod: &[u8]) -> bool {
 /// Returns the outcome of a create whose pod was stored with changed labels. The core deletes it.
 #[must_use]
 pub fn altered_pod(mut view: PodView) -> Outcome {
-    view.waiting.push(PodFlag::LabelsChanged.entry());
+    view.conditions.labels_changed = true;
     Outcome::Exists(Some(Box::new(view)))
 }
 
@@ -72,7 +69,7 @@ pub fn altered_claim(changed: &[&str]) -> Outcome {
         "admission control removed or changed these labels of a new claim: {}",
         changed.join(", ")
     );
-    Outcome::Refused(Denial::LabelsChanged.refusal(&message))
+    Outcome::Refused(Refusal::NotPermitted(Denial::LabelsChanged, message.into()))
 }
 
 /// Returns whether the object has no owner and is not being deleted, as after a restore from a

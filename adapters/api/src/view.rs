@@ -6,10 +6,9 @@ use super::{
     quantity::Quantity,
 };
 use evenkeel_core::{
-    Name, Revision, Uid,
-    encoded::PodFlag,
-    ends,
-    input::{ContainerView, Labels, MemoryView, Phase, PodView},
+    Name, Revision, Uid, ends,
+    input::{self, ContainerView, Labels, MemoryView, Phase},
+    observed::{Conditions, PodView},
 };
 use jiff::Timestamp;
 use std::collections::BTreeMap;
@@ -31,7 +30,7 @@ pub enum ViewError {
 
 /// Converts `pod` to the view that `fleet` stores. `server_now` is the current time on the server's
 /// clock.
-pub fn view(pod: &Pod, fleet: &str, server_now: Timestamp) -> Result<PodView, ViewError> {
+pub fn pod_view(pod: &Pod, fleet: &str, server_now: Timestamp) -> Result<PodView, ViewError> {
     let meta = &pod.metadata;
     if meta.name.is_empty() {
         return Err(ViewError::Nameless);
@@ -50,39 +49,41 @@ pub fn view(pod: &Pod, fleet: &str, server_now: Timestamp) -> Result<PodView, Vi
         let terminated = status.state.terminated.as_ref();
         terminated.is_some_and(|terminated| terminated.exit_code != 0)
     };
-    Ok(PodView {
-        name: meta.name.as_str().into(),
-        labels: fleet_labels(pod, fleet),
-        uid: Uid::from(meta.uid.as_str()),
-        revision,
-        age_ms: meta.age_ms(server_now),
-        deleting: meta
-            .deletion_timestamp
-            .map(|_| u32::try_from(meta.deletion_grace_period_seconds.unwrap_or(0)).unwrap_or(0)),
-        phase: phase(&pod.status.phase),
-        node: non_empty_name(pod.spec.node_name.as_deref()),
-        ip: non_empty_name(pod.status.pod_ip.as_deref()),
-        reason: non_empty_name(pod.status.reason.as_deref()),
-        disruption: disruption(pod),
-        ready: true_condition(pod, "Ready").is_some(),
-        main: failed_init(pod, main)
-            .map(init_termination)
-            .or_else(|| main.and_then(container_state))
-            .or_else(|| init_waiting_state(pod)),
-        sidecar_failed: containers
-            .iter()
-            .any(|(status, is_main)| !is_main && failed(status)),
-        waiting: waiting_reasons(pod, &containers),
-        memory: memory(pod, main),
-        claims: claims(pod),
-        message: non_empty_name(pod.status.message.as_deref())
-            .or_else(|| disruption_message(pod))
-            .or_else(|| {
-                failed_init(pod, main)
-                    .or(main)
-                    .and_then(termination_message)
-            }),
-    })
+    let (name, uid) = (meta.name.as_str().into(), Uid::from(meta.uid.as_str()));
+    let mut view = PodView::accepted(name, fleet_labels(pod, fleet), uid, revision);
+    view.age_ms = meta.age_ms(server_now);
+    view.deleting = meta
+        .deletion_timestamp
+        .map(|_| u32::try_from(meta.deletion_grace_period_seconds.unwrap_or(0)).unwrap_or(0));
+    view.phase = phase(&pod.status.phase);
+    view.node = non_empty_name(pod.spec.node_name.as_deref());
+    view.ip = non_empty_name(pod.status.pod_ip.as_deref());
+    view.reason = non_empty_name(pod.status.reason.as_deref());
+    view.disruption = disruption(pod);
+    view.ready = true_condition(pod, "Ready").is_some();
+    view.main = failed_init(pod, main)
+        .map(init_termination)
+        .or_else(|| main.and_then(container_state))
+        .or_else(|| init_waiting_state(pod));
+    view.sidecar_failed = containers
+        .iter()
+        .any(|(status, is_main)| !is_main && failed(status));
+    view.conditions = conditions(pod, &containers);
+    view.memory = memory(pod, main);
+    view.claims = claims(pod);
+    view.message = non_empty_name(pod.status.message.as_deref())
+        .or_else(|| disruption_message(pod))
+        .or_else(|| {
+            failed_init(pod, main)
+                .or(main)
+                .and_then(termination_message)
+        });
+    Ok(view)
+}
+
+/// Like [`pod_view`], but returns an [`input::PodView`].
+pub fn view(pod: &Pod, fleet: &str, server_now: Timestamp) -> Result<input::PodView, ViewError> {
+    pod_view(pod, fleet, server_now).map(Into::into)
 }
 
 /// Returns the main container's name: the one in the annotation, or else the first container
@@ -277,30 +278,24 @@ fn waiting_reasons(pod: &Pod, containers: &[(&ContainerStatus, bool)]) -> Vec<Na
             reasons.push(waiting.reason.as_str().into());
         }
     }
-    if pulling_container(pod).is_some() {
-        reasons.push(PodFlag::Pulling.entry());
-    }
-    let Some(condition) = unscheduled_condition(pod) else {
-        return reasons;
-    };
-    if is_gated(condition) {
-        reasons.push(PodFlag::Queued.entry());
-    }
-    let unscheduled = condition.message.as_deref().unwrap_or_default();
-    if VOLUME_CONFLICT_MESSAGES
-        .iter()
-        .any(|fragment| unscheduled.contains(fragment))
-    {
-        reasons.push(PodFlag::VolumeNodeConflict.entry());
-    }
-    let has_excluded_nodes = pod.metadata.annotations.contains_key(labels::LEFT_OUT);
-    if has_excluded_nodes
-        && pod.spec.node_name.is_none()
-        && unscheduled.contains(NODE_AFFINITY_MESSAGE)
-    {
-        reasons.push(PodFlag::NodesExcluded.entry());
-    }
     reasons
+}
+
+fn conditions(pod: &Pod, containers: &[(&ContainerStatus, bool)]) -> Conditions {
+    let mut conditions = Conditions::default();
+    conditions.waiting = waiting_reasons(pod, containers);
+    conditions.pulling = pulling_container(pod).is_some();
+    if let Some(unscheduled) = unscheduled_condition(pod) {
+        let message = unscheduled.message.as_deref().unwrap_or_default();
+        conditions.queued = is_gated(unscheduled);
+        conditions.volume_node_conflict = VOLUME_CONFLICT_MESSAGES
+            .iter()
+            .any(|fragment| message.contains(fragment));
+        conditions.nodes_excluded = pod.metadata.annotations.contains_key(labels::LEFT_OUT)
+            && pod.spec.node_name.is_none()
+            && message.contains(NODE_AFFINITY_MESSAGE);
+    }
+    conditions
 }
 
 /// Returns the main container's memory limits, if its spec has both a request and a limit (SIZE).
@@ -377,7 +372,7 @@ mod tests {
         pod.metadata.name = "p".into();
         pod.metadata.uid = "u".into();
         pod.metadata.resource_version = "7".into();
-        view(&pod, "f", Timestamp::UNIX_EPOCH).expect("a view")
+        pod_view(&pod, "f", Timestamp::UNIX_EPOCH).expect("a view")
     }
 
     fn with_memory(resources: Value, status: Value) -> Option<MemoryView> {
@@ -504,7 +499,7 @@ mod tests {
                 "initContainerStatuses": [waiting_status("init", "ErrImagePull"), waiting_status("next", "CreateContainerError")],
             },
         }))
-        .waiting;
+        .conditions.waiting;
         let expected = ["PodInitializing", "ErrImagePull", "CreateContainerError"];
         assert_eq!(reasons, expected.map(Name::from));
     }

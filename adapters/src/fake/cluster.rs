@@ -17,7 +17,8 @@ use crate::{
 use async_trait::async_trait;
 use evenkeel_core::{
     Name, Revision, Span, Time, Uid,
-    input::{Failure, Listing, Outcome, WatchEnd, WatchEvent},
+    input::{self, Failure},
+    observed::{Error, Listing, Outcome, WatchEnd, WatchEvent},
 };
 use futures::stream::{self, BoxStream, StreamExt as _};
 use std::{
@@ -183,16 +184,20 @@ impl Cluster for FakeCluster {
         Some("a fake cluster".to_owned())
     }
 
-    async fn list(&self, options: ListParams) -> Result<Listing, Failure> {
-        let mut pages = Pages::new(&self.fleet, options);
-        while !self.request(|world| pages.next(world)).await? {}
-        pages.listing()
+    async fn list_pods(&self, options: ListParams, timeout: Duration) -> Result<Listing, Error> {
+        let list = async {
+            let mut pages = Pages::new(&self.fleet, options);
+            while !self.request(|world| pages.next(world)).await? {}
+            pages.finish()
+        };
+        let listed = tokio::time::timeout(timeout, list).await;
+        Ok(listed.map_err(|_| Failure::TimedOut)??)
     }
 
-    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
         // Wrap the id immediately, so that the watch is closed even if this future is dropped.
-        let open = |world: &mut World| {
-            let id = world.watch_open(&self.fleet, from)?;
+        let open = |world: &mut World| -> Result<_, WatchEnd> {
+            let id = world.open_pod_watch(&self.fleet, from)?;
             let (cluster, ended) = (self.clone(), false);
             Ok(OpenWatch { cluster, id, ended })
         };
@@ -200,7 +205,7 @@ impl Cluster for FakeCluster {
         Ok(stream::unfold(open, OpenWatch::next).boxed())
     }
 
-    async fn execute(&self, request: Request) -> Outcome {
+    async fn submit(&self, request: Request) -> Outcome {
         let fleet = &*self.fleet;
         let outcome = self
             .request(|world| world.send_write(fleet, &request))
@@ -223,7 +228,7 @@ impl Cluster for FakeCluster {
         pod: &str,
         uid: &Uid,
         annotations: &[(&'static str, Option<&'static str>)],
-    ) -> Outcome {
+    ) -> input::Outcome {
         let owned =
             |(key, value): &(&str, Option<&str>)| ((*key).to_owned(), value.map(str::to_owned));
         let patch = Patch {
@@ -235,8 +240,8 @@ impl Cluster for FakeCluster {
             .request(|world| world.api(&self.fleet).patch(pod, &patch))
             .await;
         match result {
-            Ok(pod) => done(&pod.metadata),
-            Err(refused) => answer::outcome(Write::Patch, &refused),
+            Ok(pod) => done(&pod.metadata).into(),
+            Err(refused) => answer::outcome(Write::Patch, &refused).into(),
         }
     }
 
@@ -273,6 +278,21 @@ impl Cluster for FakeCluster {
     fn calls(&self) -> BTreeMap<&'static str, u64> {
         self.world(|world| world.calls(&self.fleet))
     }
+
+    async fn list(&self, options: ListParams) -> Result<input::Listing, Failure> {
+        Ok(self.list_pods(options, Duration::MAX).await?.into())
+    }
+
+    async fn watch(
+        &self,
+        from: Revision,
+    ) -> Result<BoxStream<'static, input::WatchEvent>, input::WatchEnd> {
+        Ok(self.watch_pods(from).await?.map(Into::into).boxed())
+    }
+
+    async fn execute(&self, request: Request) -> input::Outcome {
+        self.submit(request).await.into()
+    }
 }
 
 /// The state of a watch stream. Dropping it closes the watch.
@@ -294,7 +314,7 @@ impl OpenWatch {
             tokio::pin!(changed);
             changed.as_mut().enable();
             let poll = |world: &mut World| {
-                let event = world.watch_poll(&self.cluster.fleet, self.id);
+                let event = world.next_watch_event(&self.cluster.fleet, self.id);
                 (event, world.next_due())
             };
             let (event, due) = shared.with_world(poll);

@@ -7,9 +7,9 @@ use super::{
 use crate::{
     api::{labels, pod::Pod},
     port::ListParams,
-    store::{Selector, results},
+    store::Selector,
 };
-use evenkeel_core::{Revision, input::Listing};
+use evenkeel_core::{Revision, observed::Listing};
 use std::sync::Arc;
 
 /// One change to a pod, as stored in etcd.
@@ -47,7 +47,7 @@ impl World {
     /// if that revision is in the future or older than the history.
     ///
     /// No faults are injected. The request is counted and audited as a single list.
-    pub fn listing_at(
+    pub fn list_pods_at(
         &mut self,
         fleet: &str,
         options: ListParams,
@@ -58,7 +58,7 @@ impl World {
         let claims = self.store.claims.at(revision).filter(|_| options.claims);
         let mut api = self.client(fleet.into(), true);
         api.log(Kind::Pods, Verb::List, "", Ok(Some(revision)));
-        let mut listing = results::empty_listing(Revision::new(revision)?);
+        let mut listing = Listing::new(Revision::new(revision)?, Vec::new());
         let pods = pods.values();
         let selected = pods.filter(|pod| selector.matches(&pod.metadata.labels));
         self.add_pod_views(selected, fleet, &mut listing);

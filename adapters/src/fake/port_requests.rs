@@ -20,7 +20,8 @@ use crate::{
 };
 use evenkeel_core::{
     Name, Revision, Span,
-    input::{Failure, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
+    input::Failure,
+    observed::{Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
 use std::sync::Arc;
 
@@ -31,7 +32,7 @@ impl World {
     /// Executes one write for the fleet and returns its outcome. Calls
     /// [`send_write`](Self::send_write), and then [`resolve_conflict`](Self::resolve_conflict) if
     /// the name is already taken.
-    pub fn execute(&mut self, fleet: &str, request: &Request) -> Outcome {
+    pub fn submit(&mut self, fleet: &str, request: &Request) -> Outcome {
         match self.send_write(fleet, request) {
             Outcome::Exists(None) => self.resolve_conflict(fleet, request),
             outcome => outcome,
@@ -130,8 +131,10 @@ impl World {
         match result {
             Ok(done) => done,
             Err(RequestError::Refused(refused)) => answer::outcome(write, &refused),
-            Err(RequestError::Lost) => Outcome::Unclear(Failure::Unreachable),
-            Err(RequestError::NotSent) => Outcome::Refused(Refusal::NotSent(Failure::Unreachable)),
+            Err(RequestError::Lost) => Outcome::Unclear(Failure::Unreachable.into()),
+            Err(RequestError::NotSent) => {
+                Outcome::Refused(Refusal::NotSent(Failure::Unreachable.into()))
+            }
         }
     }
 
@@ -142,8 +145,11 @@ impl World {
         {
             return done(&pod.metadata);
         }
-        let view = self.view(pod, fleet);
-        view.map_or(Outcome::Unclear(Failure::Undecodable), stored::altered_pod)
+        let view = self.pod_view(pod, fleet);
+        view.map_or(
+            Outcome::Unclear(Failure::Undecodable.into()),
+            stored::altered_pod,
+        )
     }
 
     /// Like [`Self::check_created_pod`], but deletes a claim whose labels were changed.
@@ -169,10 +175,10 @@ impl World {
         let client_name: Name = fleet.into();
         let target = (Kind::Pods, Verb::Get, name);
         let pod = self.send(&client_name, target, |api| api.get(name));
-        let outcome = pod.map(|pod| match self.view(&pod, fleet) {
+        let outcome = pod.map(|pod| match self.pod_view(&pod, fleet) {
             Ok(view) if self.was_relabeled(&pod) => stored::altered_pod(view),
             Ok(view) => Outcome::Exists(Some(Box::new(view))),
-            Err(_) => Outcome::Unclear(Failure::Undecodable),
+            Err(_) => Outcome::Unclear(Failure::Undecodable.into()),
         });
         outcome.unwrap_or_else(outcome_of_failed_get)
     }
@@ -182,17 +188,17 @@ impl World {
     fn get_existing_claim(&mut self, fleet: &str, name: &str) -> Outcome {
         let target = (Kind::Claims, Verb::Get, name);
         let claim = self.send(&fleet.into(), target, |api| api.get_claim(name));
-        claim.map_or_else(outcome_of_failed_get, |claim| claim.taken(fleet))
+        claim.map_or_else(outcome_of_failed_get, |claim| claim.taken(fleet).into())
     }
 
     /// Lists the fleet's pods, reading all pages at the current time.
     ///
     /// # Errors
     /// Returns an error, and no partial result, if any page fails.
-    pub fn listing(&mut self, fleet: &str, options: ListParams) -> Result<Listing, Failure> {
+    pub fn list_pods(&mut self, fleet: &str, options: ListParams) -> Result<Listing, Failure> {
         let mut pages = Pages::new(fleet, options);
         while !pages.next(self)? {}
-        pages.listing()
+        pages.finish()
     }
 
     /// Opens a watch on the fleet's pods.
@@ -200,22 +206,22 @@ impl World {
     /// # Errors
     /// Returns an error if the watch cannot be opened. An expired revision is instead reported as
     /// an event on the watch.
-    pub fn watch_open(&mut self, fleet: &str, from: Revision) -> Result<WatchId, WatchEnd> {
+    pub fn open_pod_watch(&mut self, fleet: &str, from: Revision) -> Result<WatchId, WatchEnd> {
         let client_name: Name = fleet.into();
         let selector = labels::selector(fleet, false);
         let target = (Kind::Pods, Verb::Watch, "");
         self.send(&client_name, target, |api| api.watch(&selector, from.get()))
             .map_err(|error| match error {
                 RequestError::Refused(refused) => decode::gone(&refused),
-                _ => WatchEnd::Failed(Failure::Unreachable),
+                _ => WatchEnd::Failed(Failure::Unreachable.into()),
             })
     }
 
     /// Returns the next event of a fleet's watch, if one is available. The watch is closed after
     /// `Ended`.
-    pub fn watch_poll(&mut self, fleet: &str, id: WatchId) -> Option<WatchEvent> {
+    pub fn next_watch_event(&mut self, fleet: &str, id: WatchId) -> Option<WatchEvent> {
         let event = self.watch_event(id)?;
-        Some(results::watch_event(event, |pod| self.view(pod, fleet)))
+        Some(results::watch_event(event, |pod| self.pod_view(pod, fleet)))
     }
 
     /// Executes one request on the fleet's Lease.
@@ -268,7 +274,7 @@ impl World {
 fn outcome_of_failed_get(error: RequestError) -> Outcome {
     match error {
         RequestError::Refused(refused) if refused.code == 404 => Outcome::Exists(None),
-        error => Outcome::Unclear(failure(&error)),
+        error => Outcome::Unclear(failure(&error).into()),
     }
 }
 
@@ -331,7 +337,7 @@ impl Pages {
         let revision = Revision::new(page.revision).ok_or(Failure::Undecodable)?;
         let listing = self
             .partial
-            .get_or_insert_with(|| results::empty_listing(revision));
+            .get_or_insert_with(|| Listing::new(revision, Vec::new()));
         listing.revision = revision;
         world.add_pod_views(page.items.iter(), &self.fleet, listing);
         self.token = page.next;
@@ -343,7 +349,7 @@ impl Pages {
     ///
     /// # Errors
     /// Returns an error if the last page has not been read yet.
-    pub fn listing(self) -> Result<Listing, Failure> {
+    pub fn finish(self) -> Result<Listing, Failure> {
         let complete = self.partial.filter(|_| self.is_complete);
         complete.ok_or(Failure::Undecodable)
     }

@@ -6,7 +6,7 @@ use super::{
     world::World,
 };
 use crate::api::{claim::Claim, pod::Pod, view::ViewError};
-use evenkeel_core::{Span, input::PodView};
+use evenkeel_core::{Span, observed::PodView};
 use std::sync::Arc;
 
 /// The ways in which a pod can be disrupted. Each sets the `DisruptionTarget` condition, and the
@@ -178,7 +178,7 @@ impl World {
     ///
     /// # Errors
     /// Returns an error if the pod cannot be converted to a view.
-    pub fn view(&mut self, pod: &Arc<Pod>, fleet: &str) -> Result<PodView, ViewError> {
+    pub fn pod_view(&mut self, pod: &Arc<Pod>, fleet: &str) -> Result<PodView, ViewError> {
         let now = self.wall_second();
         self.views.view(pod, fleet, now)
     }

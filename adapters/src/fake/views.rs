@@ -4,11 +4,11 @@ use super::world::World;
 use crate::api::{
     claim::Claim,
     pod::Pod,
-    view::{ViewError, view},
+    view::{ViewError, pod_view},
 };
 use evenkeel_core::{
     Name,
-    input::{Listing, PodView},
+    observed::{Listing, PodView},
 };
 use jiff::Timestamp;
 use std::{collections::HashMap, sync::Arc};
@@ -33,7 +33,7 @@ impl Clone for ViewCache {
 }
 
 impl ViewCache {
-    /// Returns the result of [`view`] for the pod, from the cache if the pod is unchanged.
+    /// Returns the result of [`pod_view`] for the pod, from the cache if the pod is unchanged.
     pub fn view(
         &mut self,
         pod: &Arc<Pod>,
@@ -47,15 +47,14 @@ impl ViewCache {
         if let Some((source, cached)) = self.cache.get(pod.metadata.name.as_str())
             && Arc::ptr_eq(source, pod)
         {
-            return Ok(PodView {
-                age_ms: pod.metadata.age_ms(server_now),
-                ..cached.clone()
-            });
+            let mut view = cached.clone();
+            view.age_ms = pod.metadata.age_ms(server_now);
+            return Ok(view);
         }
-        let pod_view = view(pod, fleet, server_now)?;
-        let entry = (Arc::clone(pod), pod_view.clone());
-        self.cache.insert(pod_view.name.clone(), entry);
-        Ok(pod_view)
+        let view = pod_view(pod, fleet, server_now)?;
+        let entry = (Arc::clone(pod), view.clone());
+        self.cache.insert(view.name.clone(), entry);
+        Ok(view)
     }
 
     /// Evicts the view of a removed pod.

@@ -6,10 +6,7 @@ use crate::{
     api::{answer::Write, decode, pod::Metadata, stored, waits::Known},
     lock::lock,
 };
-use evenkeel_core::{
-    Name, Uid,
-    input::{Failure, Outcome},
-};
+use evenkeel_core::{Name, Uid, input::Failure, observed::Outcome};
 use http::Method;
 use jiff::Timestamp;
 
@@ -89,7 +86,7 @@ impl KubeCluster {
             .await;
         let is_deleted = matches!(
             outcome,
-            Outcome::Done { .. } | Outcome::Absent | Outcome::Changed
+            Outcome::Done { .. } | Outcome::Absent | Outcome::Conflict
         );
         if is_deleted {
             lock(&self.altered_claims).remove(name);
@@ -119,7 +116,7 @@ impl KubeCluster {
         match self.transport.read("get", path).await {
             Ok((body, clock)) => decode(&body, clock.now()),
             Err(RequestError::Refused(refused)) if refused.is_absent() => Outcome::Exists(None),
-            Err(error) => Outcome::Unclear(error.failure()),
+            Err(error) => Outcome::Unclear(error.failure().into()),
         }
     }
 
@@ -132,14 +129,17 @@ impl KubeCluster {
         }
         match decode::pod(pod, &self.fleet, now, &mut lock(&self.pod_cache)) {
             Ok(view) => Outcome::Exists(Some(Box::new(view))),
-            Err(_) => Outcome::Unclear(Failure::Undecodable),
+            Err(_) => Outcome::Unclear(Failure::Undecodable.into()),
         }
     }
 
     fn altered_pod(&self, pod: &[u8], now: Timestamp) -> Outcome {
         // Bypass the cache, because no watch event would ever remove this pod from it.
         let view = decode::pod(pod, &self.fleet, now, &mut Known::default());
-        view.map_or(Outcome::Unclear(Failure::Undecodable), stored::altered_pod)
+        view.map_or(
+            Outcome::Unclear(Failure::Undecodable.into()),
+            stored::altered_pod,
+        )
     }
 }
 

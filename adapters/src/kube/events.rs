@@ -2,7 +2,7 @@
 
 use super::{KubeCluster, driver_pod, transport::encode};
 use crate::{api::pod::OwnerReference, host::host_and_boot};
-use evenkeel_core::input::{Failure, Outcome};
+use evenkeel_core::{input::Failure, observed::Outcome};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
@@ -107,6 +107,6 @@ impl EventWriter {
 }
 
 async fn with_timeout(request: impl Future<Output = Outcome>) -> Outcome {
-    let timed_out = Outcome::Unclear(Failure::TimedOut);
+    let timed_out = Outcome::Unclear(Failure::TimedOut.into());
     timeout(WRITE_TIMEOUT, request).await.unwrap_or(timed_out)
 }

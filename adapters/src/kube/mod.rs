@@ -80,9 +80,10 @@ use crate::{
 use async_trait::async_trait;
 use evenkeel_core::{
     Name, Revision, Uid,
-    input::{Failure, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
+    input::{self, Failure},
+    observed::{Error, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
-use futures::stream::BoxStream;
+use futures::{StreamExt as _, stream::BoxStream};
 use http::Method;
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -385,7 +386,7 @@ impl KubeCluster {
                 self.write(Write::Delete, path, options).await
             }
             Ok(_) => Outcome::Absent,
-            Err(_) => Outcome::Unclear(Failure::Undecodable),
+            Err(_) => Outcome::Unclear(Failure::Undecodable.into()),
         }
     }
 
@@ -443,15 +444,11 @@ impl Cluster for KubeCluster {
         &self.fleet
     }
 
-    async fn list(&self, options: ListParams) -> Result<Listing, Failure> {
-        self.list_within(options, Duration::MAX).await
-    }
-
-    async fn list_within(
+    async fn list_pods(
         &self,
         options: ListParams,
         page_timeout: Duration,
-    ) -> Result<Listing, Failure> {
+    ) -> Result<Listing, Error> {
         let fleet = &*self.fleet;
         let (mut pods, mut claims, mut undecodable) = (Vec::new(), Vec::new(), Vec::new());
         let selector = labels::selector(fleet, options.all);
@@ -482,22 +479,19 @@ impl Cluster for KubeCluster {
             })
             .await?;
         }
-        Ok(Listing {
-            revision,
-            pods,
-            claims,
-            undecodable,
-        })
+        let mut listing = Listing::new(revision, pods);
+        (listing.claims, listing.undecodable) = (claims, undecodable);
+        Ok(listing)
     }
 
-    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
         let path = format!(
             "{}?watch=1&allowWatchBookmarks=true&resourceVersion={from}&labelSelector={}&timeoutSeconds={}",
             self.pods_path,
             encode(&labels::selector(&self.fleet, false)),
             watch::timeout_s(),
         );
-        let error = |error: TransportError| WatchEnd::Failed(error.failure());
+        let error = |error: TransportError| WatchEnd::Failed(error.failure().into());
         let response = self.transport.send("watch", Method::GET, &path, None).await;
         let response = response.map_err(error)?;
         if !response.is_success() {
@@ -514,7 +508,7 @@ impl Cluster for KubeCluster {
         self.transport.ready().await;
     }
 
-    async fn execute(&self, request: Request) -> Outcome {
+    async fn submit(&self, request: Request) -> Outcome {
         match request {
             Request::Create { name, manifest } => self.create_pod(&name, &manifest).await,
             Request::Delete {
@@ -563,10 +557,10 @@ impl Cluster for KubeCluster {
         pod: &str,
         uid: &Uid,
         annotations: &[(&'static str, Option<&'static str>)],
-    ) -> Outcome {
+    ) -> input::Outcome {
         let annotations: BTreeMap<_, _> = annotations.iter().copied().collect();
         let patch = json!({"metadata": {"uid": uid.to_string(), "annotations": annotations}});
-        self.patch(&self.pod_path(pod), &patch).await
+        self.patch(&self.pod_path(pod), &patch).await.into()
     }
 
     async fn has_karpenter(&self) -> bool {
@@ -623,6 +617,29 @@ impl Cluster for KubeCluster {
     fn calls(&self) -> BTreeMap<&'static str, u64> {
         self.transport.calls()
     }
+
+    async fn list(&self, options: ListParams) -> Result<input::Listing, Failure> {
+        Ok(self.list_pods(options, Duration::MAX).await?.into())
+    }
+
+    async fn list_within(
+        &self,
+        options: ListParams,
+        timeout: Duration,
+    ) -> Result<input::Listing, Failure> {
+        Ok(self.list_pods(options, timeout).await?.into())
+    }
+
+    async fn watch(
+        &self,
+        from: Revision,
+    ) -> Result<BoxStream<'static, input::WatchEvent>, input::WatchEnd> {
+        Ok(self.watch_pods(from).await?.map(Into::into).boxed())
+    }
+
+    async fn execute(&self, request: Request) -> input::Outcome {
+        self.submit(request).await.into()
+    }
 }
 
 /// Timeout for a read that precedes a write. It is short so that the write cannot start when the
@@ -634,9 +651,9 @@ fn failed_write_outcome(write: Write, error: RequestError) -> Outcome {
     match error {
         RequestError::Refused(refused) => answer::outcome(write, &refused),
         RequestError::Transport(TransportError::NotSent(failure)) => {
-            Outcome::Refused(Refusal::NotSent(failure))
+            Outcome::Refused(Refusal::NotSent(failure.into()))
         }
-        RequestError::Transport(error) => Outcome::Unclear(error.failure()),
+        RequestError::Transport(error) => Outcome::Unclear(error.failure().into()),
     }
 }
 

@@ -8,7 +8,8 @@ use crate::{
 };
 use evenkeel_core::{
     Name,
-    input::{Failure, WatchEnd, WatchEvent},
+    input::Failure,
+    observed::{WatchEnd, WatchEvent},
 };
 use futures::{
     StreamExt,
@@ -62,7 +63,7 @@ impl Reader {
             match self.response.chunk().await {
                 Ok(Some(chunk)) => {
                     if self.lines.push(&chunk).is_err() {
-                        return WatchEvent::Ended(WatchEnd::Failed(Failure::Undecodable));
+                        return WatchEvent::Ended(WatchEnd::Failed(Failure::Undecodable.into()));
                     }
                 }
                 // Proxies close idle watches, so a broken connection is not an error. The next

@@ -152,7 +152,7 @@ impl Builder {
 
     /// Records a step of a process, at the time `at` on the page's clock. Steps of a process that
     /// has not started are ignored.
-    pub fn step(&mut self, process: u32, at: Time, step: &flight::Step) {
+    pub fn record(&mut self, process: u32, at: Time, step: &flight::Entry) {
         let Some(replayed) = self.processes.get_mut(&process) else {
             return;
         };
@@ -177,6 +177,11 @@ impl Builder {
         if is_relevant {
             self.store_step(process, at, step);
         }
+    }
+
+    /// Like [`record`](Self::record), for a [`flight::Step`].
+    pub fn step(&mut self, process: u32, at: Time, step: &flight::Step) {
+        self.record(process, at, &step.clone().into());
     }
 
     /// Records an injected fault. `summary` has the form `name: description`, `detail` explains it
@@ -286,7 +291,7 @@ impl Builder {
         }
     }
 
-    fn record_starts_and_ends(&mut self, at: Time, step: &flight::Step) {
+    fn record_starts_and_ends(&mut self, at: Time, step: &flight::Entry) {
         for output in &step.outputs {
             match output {
                 Output::Notice(Notice::Started { executor, node, .. }) => {
@@ -310,7 +315,7 @@ impl Builder {
         }
     }
 
-    fn store_step(&mut self, process: u32, at: Time, step: &flight::Step) {
+    fn store_step(&mut self, process: u32, at: Time, step: &flight::Entry) {
         let json = serde_json::to_string(&step.input).ok();
         let json = json.filter(|json| json.len() <= MAX_INPUT_BYTES);
         let json = json.and_then(|json| RawValue::from_string(json).ok());

@@ -4,11 +4,9 @@
 use crate::messages::{self as common, failure};
 pub use crate::messages::{action, cause, finding, why};
 use evenkeel_core::{
-    Input, Output, ends,
-    input::{
-        ContainerView, DesiredChange, EngineReport, Failure, KillReason, LeaseResult, Outcome,
-        PodView, WatchEnd, WatchEvent,
-    },
+    Output, ends,
+    input::{ContainerView, DesiredChange, EngineReport, Failure, KillReason, LeaseResult},
+    observed::{Input, Outcome, PodView, Report, WatchEnd, WatchEvent},
     output::{Cause, Evidence, LeaseOperation, Notice},
 };
 use std::{collections::BTreeMap, fmt::Write as _};
@@ -22,7 +20,11 @@ pub fn input(input: &Input) -> String {
         Input::Wake => "timer fired".to_owned(),
         Input::Relist => "relist requested".to_owned(),
         Input::Desired(change) => desired(change),
-        Input::Engine(report) => engine(report),
+        Input::Report(Report::Engine(report)) => engine(report),
+        Input::Report(Report::Work(work)) => {
+            format!("{} reports that it is {}", work.executor, work.state.name())
+        }
+        Input::Report(Report::Cluster(executor, metric)) => format!("{executor}: {metric:?}"),
         Input::Lease(result) => lease_result(result),
         Input::Listed { outcome, .. } => match outcome {
             Ok(listing) => format!(
@@ -32,7 +34,7 @@ pub fn input(input: &Input) -> String {
                 listing.claims.len(),
                 join_limited(listing.pods.iter().map(pod), "; ")
             ),
-            Err(error) => list_failure(error),
+            Err(error) => list_failure(&error.failure),
         },
         Input::Watched { event, .. } => match event {
             WatchEvent::Seen(view) => format!("observed: {}", pod(view)),
@@ -40,6 +42,7 @@ pub fn input(input: &Input) -> String {
             WatchEvent::Bookmark(revision) => format!("the watch is at revision {revision}"),
             WatchEvent::Undecodable(name) => format!("cannot decode {name}"),
             WatchEvent::Ended(end) => watch_end(end),
+            other => format!("{other:?}"),
         },
         Input::Answered { action, outcome } => {
             format!(
@@ -48,6 +51,7 @@ pub fn input(input: &Input) -> String {
                 self::outcome(outcome)
             )
         }
+        other => format!("{other:?}"),
     }
 }
 
@@ -60,7 +64,8 @@ pub fn watch_end(end: &WatchEnd) -> String {
     match end {
         WatchEnd::Closed => "the server closed the watch".to_owned(),
         WatchEnd::Expired => "the watch expired: its revision is too old".to_owned(),
-        WatchEnd::Failed(error) => format!("the watch failed: {}", failure(error)),
+        WatchEnd::Failed(error) => format!("the watch failed: {}", failure(&error.failure)),
+        other => format!("{other:?}"),
     }
 }
 
@@ -113,9 +118,6 @@ pub fn desired(change: &DesiredChange) -> String {
 
 /// Describes a report from the engine.
 pub fn engine(report: &EngineReport) -> String {
-    if let Some(work) = evenkeel_core::encoded::WorkReport::decode(report) {
-        return format!("{} reports that it is {}", work.executor, work.state.name());
-    }
     match report {
         EngineReport::Registered(id) => format!("{id} has registered"),
         EngineReport::Idle { executor, keep } => format!("{executor} is idle (keep {keep})"),
@@ -163,7 +165,7 @@ pub fn outcome(outcome: &Outcome) -> String {
         } => format!("done, at revision {revision}"),
         Outcome::Exists(Some(view)) => format!("already exists: {}", pod(view)),
         Outcome::Absent => "not found".to_owned(),
-        other => common::trouble(other).unwrap_or_else(|| "done".to_owned()),
+        other => common::outcome_error(other).unwrap_or_else(|| "done".to_owned()),
     }
 }
 

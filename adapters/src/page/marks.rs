@@ -5,9 +5,10 @@ use super::{
     model::{Kind, Mark, Request},
 };
 use evenkeel_core::{
-    ExecutorId, Input, Output, Span, Time,
-    flight::Step,
-    input::{DesiredChange, EngineReport, LeaseResult, Outcome, WatchEnd, WatchEvent},
+    ExecutorId, Output, Span, Time,
+    flight::Entry,
+    input::{DesiredChange, EngineReport, LeaseResult},
+    observed::{Input, Outcome, Report, WatchEnd, WatchEvent},
     output::{Action, Notice},
 };
 
@@ -44,7 +45,7 @@ pub type OpenRequest = (Option<ExecutorId>, Request);
 /// Returns the marks of a step: first those of its input, which may be the response to the request
 /// `answered`, then those of its outputs. Events that are frequent or already visible in the
 /// executors' states get no mark.
-pub fn step_marks(step: &Step, answered: Option<&OpenRequest>) -> Vec<PendingMark> {
+pub fn step_marks(step: &Entry, answered: Option<&OpenRequest>) -> Vec<PendingMark> {
     let mut marks = input_marks(&step.input, answered);
     marks.extend(step.outputs.iter().filter_map(output_mark));
     marks
@@ -54,9 +55,9 @@ fn input_marks(input: &Input, answered: Option<&OpenRequest>) -> Vec<PendingMark
     let one = |kind, text| vec![PendingMark::new(kind, None, text)];
     match input {
         Input::Desired(change) => desired_change_marks(change),
-        Input::Engine(
+        Input::Report(Report::Engine(
             report @ (EngineReport::Drained(id) | EngineReport::Disrupted { executor: id, .. }),
-        ) => vec![PendingMark::new(
+        )) => vec![PendingMark::new(
             Kind::Report,
             Some(*id),
             describe::engine(report),
@@ -68,9 +69,9 @@ fn input_marks(input: &Input, answered: Option<&OpenRequest>) -> Vec<PendingMark
             one(Kind::Trouble, describe::lease_result(result))
         }
         Input::Listed {
-            outcome: Err(failure),
+            outcome: Err(error),
             ..
-        } => one(Kind::Trouble, describe::list_failure(failure)),
+        } => one(Kind::Trouble, describe::list_failure(&error.failure)),
         Input::Watched {
             event: WatchEvent::Ended(end @ (WatchEnd::Expired | WatchEnd::Failed(_))),
             ..

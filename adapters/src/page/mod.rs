@@ -90,7 +90,7 @@ pub fn of_flight(name: &str, record: impl BufRead) -> Result<(Page, bool), Repla
             }
             replay.configure(steps.knobs());
         }
-        builder.step(FLIGHT_PROCESS, step.at, &step);
+        builder.record(FLIGHT_PROCESS, step.at, &step);
     }
     Ok((builder.finish(), steps.is_truncated()))
 }

@@ -9,9 +9,10 @@ use super::{
     model::{Process, Request},
 };
 use evenkeel_core::{
-    ActionId, Controller, Input, Output, RequestId, Time,
-    flight::{Difference, Head, Replay, Step},
-    input::{LeaseResult, WatchEvent},
+    ActionId, Controller, Output, RequestId, Time,
+    flight::{Difference, Entry, Head, Replay},
+    input::LeaseResult,
+    observed::{Input, WatchEvent},
 };
 use std::collections::BTreeMap;
 
@@ -71,8 +72,8 @@ impl ReplayedProcess {
     ///
     /// # Errors
     /// Returns the difference if the outputs do not match the record.
-    pub fn replay_step(&mut self, at: Time, step: &Step) -> Result<(), Difference> {
-        let result = self.replay.step(step);
+    pub fn replay_step(&mut self, at: Time, step: &Entry) -> Result<(), Difference> {
+        let result = self.replay.apply(step);
         if let Input::Lease(LeaseResult::Held { until, .. } | LeaseResult::Renewed { until }) =
             &step.input
         {
@@ -98,7 +99,7 @@ impl ReplayedProcess {
 
     /// Returns the open request that this step's input responds to. Call this before
     /// `track_requests` closes it.
-    pub fn answered_request(&self, step: &Step) -> Option<&OpenRequest> {
+    pub fn answered_request(&self, step: &Entry) -> Option<&OpenRequest> {
         match &step.input {
             Input::Answered { action, .. } => self.open.get(&RequestKey::Action(*action)),
             _ => None,
@@ -107,7 +108,7 @@ impl ReplayedProcess {
 
     /// Closes the request that the step's input responds to, and opens the requests among its
     /// outputs.
-    pub fn track_requests(&mut self, at: Time, step: &Step, done: &mut Bounded<Request>) {
+    pub fn track_requests(&mut self, at: Time, step: &Entry, done: &mut Bounded<Request>) {
         match &step.input {
             Input::Answered { action, .. } => self.close(at, RequestKey::Action(*action), done),
             Input::Listed { request, .. } => self.close(at, RequestKey::Listing(*request), done),

@@ -67,14 +67,16 @@ use crate::{
 use async_trait::async_trait;
 use evenkeel_core::{
     Revision,
-    input::{Failure, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
+    input::{self, Failure},
+    observed::{Error, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
-use futures::stream::BoxStream;
+use futures::{StreamExt as _, stream::BoxStream};
 use std::{
     collections::BTreeMap,
     io,
     path::Path,
     sync::{Arc, OnceLock},
+    time::Duration,
 };
 
 /// A client that runs one fleet's pods as local processes. Clones share the same state.
@@ -126,7 +128,10 @@ impl ProcessCluster {
     ///
     /// # Errors
     /// Fails if the state directory cannot be read.
-    pub async fn inspect(state: &Path, fleet: &str) -> Result<(Listing, Option<Lease>), Failure> {
+    pub async fn inspect(
+        state: &Path,
+        fleet: &str,
+    ) -> Result<(input::Listing, Option<Lease>), Failure> {
         let store = Arc::new(SharedStore::new());
         let stored = state_dir::scan_pods(state).map_err(|_| Failure::Unreachable)?;
         let stored = stored.into_iter().flatten();
@@ -213,18 +218,18 @@ impl Cluster for ProcessCluster {
         Some(format!("this machine, with its state in {state}"))
     }
 
-    async fn list(&self, options: ListParams) -> Result<Listing, Failure> {
+    async fn list_pods(&self, options: ListParams, timeout: Duration) -> Result<Listing, Error> {
         let _ = self.node.ensure_locked();
-        self.api().list(options).await
+        self.api().list_pods(options, timeout).await
     }
 
-    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
-        self.api().watch(from).await
+    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+        self.api().watch_pods(from).await
     }
 
-    async fn execute(&self, mut request: Request) -> Outcome {
+    async fn submit(&self, mut request: Request) -> Outcome {
         if !self.node.ensure_locked().unwrap_or(false) {
-            return Outcome::Refused(Refusal::NotSent(Failure::Unreachable));
+            return Outcome::Refused(Refusal::NotSent(Failure::Unreachable.into()));
         }
         let program = match &request {
             Request::Create { manifest, .. } if !self.node.is_cordoned() => {
@@ -239,7 +244,7 @@ impl Cluster for ProcessCluster {
         if let Request::Create { manifest, .. } = &mut request {
             *manifest = ensure_grace_period(std::mem::take(manifest));
         }
-        let outcome = self.api().execute(request.clone()).await;
+        let outcome = self.api().submit(request.clone()).await;
         if let Outcome::Done { .. } = outcome {
             match (request, program) {
                 (Request::Create { name, manifest }, Some(program)) => {
@@ -318,5 +323,20 @@ impl Cluster for ProcessCluster {
 
     fn calls(&self) -> BTreeMap<&'static str, u64> {
         self.api().calls()
+    }
+
+    async fn list(&self, options: ListParams) -> Result<input::Listing, Failure> {
+        Ok(self.list_pods(options, Duration::MAX).await?.into())
+    }
+
+    async fn watch(
+        &self,
+        from: Revision,
+    ) -> Result<BoxStream<'static, input::WatchEvent>, input::WatchEnd> {
+        Ok(self.watch_pods(from).await?.map(Into::into).boxed())
+    }
+
+    async fn execute(&self, request: Request) -> input::Outcome {
+        self.submit(request).await.into()
     }
 }

@@ -26,10 +26,11 @@ use crate::{
     template::{Template, Templates, names::is_dns_label},
 };
 use evenkeel_core::{
-    Config, Controller, Group, Input, Name, Span,
+    Config, Controller, Group, Name, Span,
     config::{Fallback, GroupConfig},
     flight::Head,
     input::{DesiredChange, DesiredGroup, Shutdown},
+    observed::Input,
 };
 use futures::FutureExt;
 use std::{

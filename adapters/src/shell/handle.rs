@@ -17,8 +17,9 @@ use crate::{
     template::Template,
 };
 use evenkeel_core::{
-    ActionId, Details, ExecutorId, Group, Input, Name, Span, Status, Time,
+    ActionId, Details, ExecutorId, Group, Name, Span, Status, Time,
     input::{DesiredChange, DesiredGroup, EngineReport, KillReason, Outcome, Shutdown},
+    observed::Input,
     output::{Action, Cause, Notice},
     types::ID_PART_MAX,
 };
@@ -544,7 +545,7 @@ impl Handle {
             _ => true,
         };
         let mut reports = reports.into_iter().filter(is_allowed);
-        reports.try_for_each(|report| self.send_input(Input::Engine(report)))
+        reports.try_for_each(|report| self.send_input(Input::from(report)))
     }
 
     /// Reports that an executor has connected or reconnected to the engine. If the executor is
@@ -553,7 +554,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn registered(&self, executor: ExecutorId) -> Result<(), Closed> {
-        self.send_input(Input::Engine(EngineReport::Registered(executor)))
+        self.send_input(Input::from(EngineReport::Registered(executor)))
     }
 
     /// Reports that an executor has no work. When a scale-down removes idle executors, those with a
@@ -562,7 +563,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn idle(&self, executor: ExecutorId, keep: i32) -> Result<(), Closed> {
-        self.send_input(Input::Engine(EngineReport::Idle { executor, keep }))
+        self.send_input(Input::from(EngineReport::Idle { executor, keep }))
     }
 
     /// Reports that an executor has work again.
@@ -570,7 +571,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn busy(&self, executor: ExecutorId) -> Result<(), Closed> {
-        self.send_input(Input::Engine(EngineReport::Busy(executor)))
+        self.send_input(Input::from(EngineReport::Busy(executor)))
     }
 
     /// Reports that an executor has finished its work after [`Notice::Drain`] and can be deleted.
@@ -580,7 +581,7 @@ impl Handle {
     /// # Errors
     /// The fleet has ended.
     pub fn drained(&self, executor: ExecutorId) -> Result<(), Closed> {
-        self.send_input(Input::Engine(EngineReport::Drained(executor)))
+        self.send_input(Input::from(EngineReport::Drained(executor)))
     }
 
     /// Reports a metric for an executor: `memory` (in bytes, used by `resize`), `tasks` (the number
@@ -617,7 +618,7 @@ impl Handle {
             let millis = u64::try_from(within.as_millis()).unwrap_or(u64::MAX);
             self.clock.now().after(Span(millis))
         });
-        self.send_input(Input::Engine(EngineReport::Disrupted {
+        self.send_input(Input::from(EngineReport::Disrupted {
             executor,
             reason: reason.into(),
             deadline,

@@ -17,7 +17,8 @@ use crate::{
 use async_trait::async_trait;
 use evenkeel_core::{
     ExecutorId, Name, Revision, Uid,
-    input::{Failure, Listing, Outcome, PodView, WatchEnd, WatchEvent},
+    input::{self, Failure},
+    observed::{Error, Listing, Outcome, PodView, WatchEnd, WatchEvent},
 };
 use futures::stream::{BoxStream, StreamExt as _};
 use std::{
@@ -118,7 +119,7 @@ impl PodNames {
                 }
             }
             WatchEvent::Undecodable(name) => self.translate_name(name),
-            WatchEvent::Bookmark(_) | WatchEvent::Ended(_) => {}
+            _ => {}
         }
         event
     }
@@ -148,34 +149,25 @@ impl NumberedPods {
 #[async_trait]
 #[deny(clippy::missing_trait_methods)]
 impl Cluster for NumberedPods {
-    async fn list(&self, options: ListParams) -> Result<Listing, Failure> {
-        let listing = self.cluster.list(options).await?;
+    async fn list_pods(&self, options: ListParams, timeout: Duration) -> Result<Listing, Error> {
+        let listing = self.cluster.list_pods(options, timeout).await?;
         Ok(self.names.translate_listing(listing))
     }
 
-    async fn list_within(
-        &self,
-        options: ListParams,
-        timeout: Duration,
-    ) -> Result<Listing, Failure> {
-        let listing = self.cluster.list_within(options, timeout).await?;
-        Ok(self.names.translate_listing(listing))
-    }
-
-    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
-        let (events, names) = (self.cluster.watch(from).await?, self.names.clone());
+    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+        let (events, names) = (self.cluster.watch_pods(from).await?, self.names.clone());
         Ok(events
             .map(move |event| names.translate_event(event))
             .boxed())
     }
 
-    async fn execute(&self, mut request: Request) -> Outcome {
+    async fn submit(&self, mut request: Request) -> Outcome {
         let (Request::Create { name, .. }
         | Request::Delete { name, .. }
         | Request::MarkFinished { name, .. }
         | Request::Resize { name, .. }) = &mut request
         else {
-            return self.cluster.execute(request).await;
+            return self.cluster.submit(request).await;
         };
         let actual = self.names.actual(name);
         let default = std::mem::replace(name, actual.clone());
@@ -184,7 +176,7 @@ impl Cluster for NumberedPods {
                 pod["metadata"]["name"] = (*actual).into();
             });
         }
-        let mut outcome = self.cluster.execute(request).await;
+        let mut outcome = self.cluster.submit(request).await;
         if let Outcome::Exists(Some(pod)) = &mut outcome {
             // The pod has the requested name. Its labels tell the core whether it is the executor's.
             pod.name = default;
@@ -201,7 +193,7 @@ impl Cluster for NumberedPods {
         pod: &str,
         uid: &Uid,
         annotations: &[(&'static str, Option<&'static str>)],
-    ) -> Outcome {
+    ) -> input::Outcome {
         let pod = self.names.actual(pod);
         self.cluster.annotate(&pod, uid, annotations).await
     }
@@ -283,17 +275,44 @@ impl Cluster for NumberedPods {
     fn calls(&self) -> BTreeMap<&'static str, u64> {
         self.cluster.calls()
     }
+
+    async fn list(&self, options: ListParams) -> Result<input::Listing, Failure> {
+        Ok(self.list_pods(options, Duration::MAX).await?.into())
+    }
+
+    async fn list_within(
+        &self,
+        options: ListParams,
+        timeout: Duration,
+    ) -> Result<input::Listing, Failure> {
+        Ok(self.list_pods(options, timeout).await?.into())
+    }
+
+    async fn watch(
+        &self,
+        from: Revision,
+    ) -> Result<BoxStream<'static, input::WatchEvent>, input::WatchEnd> {
+        Ok(self.watch_pods(from).await?.map(Into::into).boxed())
+    }
+
+    async fn execute(&self, request: Request) -> input::Outcome {
+        self.submit(request).await.into()
+    }
 }
 
 /// Gives the pods of `listing` their default names, as a driver with this prefix sees them before it
 /// acquires the Lease.
 #[must_use]
-pub fn with_default_pod_names(listing: Listing, fleet: &str, prefix: &str) -> Listing {
+pub fn with_default_pod_names(
+    listing: input::Listing,
+    fleet: &str,
+    prefix: &str,
+) -> input::Listing {
     let names = PodNames {
         fleet: fleet.into(),
         prefix: prefix.to_owned(),
         numbers: Numbers::default(),
         observed: Mutex::default(),
     };
-    names.translate_listing(listing)
+    names.translate_listing(listing.into()).into()
 }

@@ -3,8 +3,8 @@
 use super::handle::{Closed, Handle};
 use crate::lock::lock;
 use evenkeel_core::{
-    ExecutorId, Input,
-    encoded::WorkReport,
+    ExecutorId,
+    observed::{Input, WorkReport},
     work::{WorkReply, WorkState},
 };
 
@@ -24,8 +24,8 @@ impl Handle {
         state: WorkState,
         sequence: Option<u64>,
     ) -> Result<WorkReply, Closed> {
-        let report = WorkReport::new(executor, state, sequence).encode();
-        self.send(Input::Engine(report).into())?;
+        let report = WorkReport::new(executor, state, sequence);
+        self.send(Input::from(report).into())?;
         let snapshot = self.snapshot().await?;
         Ok(snapshot.work_reply(&lock(&self.desired).requests.config, executor))
     }

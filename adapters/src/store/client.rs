@@ -12,7 +12,7 @@ use crate::{
     api::{
         answer::{self, Write},
         decode, labels,
-        view::view,
+        view::pod_view,
         waits::{self, PendingReason},
     },
     lock::lock,
@@ -21,7 +21,8 @@ use crate::{
 use async_trait::async_trait;
 use evenkeel_core::{
     Name, Revision, Time,
-    input::{Failure, Listing, Outcome, WatchEnd, WatchEvent},
+    input::{self, Failure},
+    observed::{Error, Listing, Outcome, WatchEnd, WatchEvent},
 };
 use futures::stream::{self, BoxStream, StreamExt as _};
 use std::{collections::BTreeMap, pin::pin, sync::Arc, time::Duration};
@@ -53,7 +54,7 @@ impl StoreClient {
         })
     }
 
-    fn list_pods(&self, all: bool) -> Result<Listing, Failure> {
+    fn list_selected(&self, all: bool) -> Result<Listing, Failure> {
         let options = ListOptions {
             selector: labels::selector(&self.fleet, all),
             ..ListOptions::default()
@@ -63,9 +64,9 @@ impl StoreClient {
         });
         let list = list.map_err(|refused| answer::failure(&refused.answer))?;
         let revision = Revision::new(list.revision).ok_or(Failure::Undecodable)?;
-        let mut listing = results::empty_listing(revision);
+        let mut listing = Listing::new(revision, Vec::new());
         for pod in list.items {
-            match view(&pod, &self.fleet, now) {
+            match pod_view(&pod, &self.fleet, now) {
                 Ok(view) => listing.pods.push(view),
                 Err(_) => listing.undecodable.push(pod.metadata.name.as_str().into()),
             }
@@ -99,9 +100,9 @@ impl StoreClient {
                 let Some(pod) = server.store.pods.get(name) else {
                     return Outcome::Exists(None);
                 };
-                match view(pod, &self.fleet, server.timestamp()) {
+                match pod_view(pod, &self.fleet, server.timestamp()) {
                     Ok(view) => Outcome::Exists(Some(Box::new(view))),
-                    Err(_) => Outcome::Unclear(Failure::Undecodable),
+                    Err(_) => Outcome::Unclear(Failure::Undecodable.into()),
                 }
             }),
             outcome => outcome,
@@ -116,7 +117,9 @@ impl StoreClient {
         }) {
             Outcome::Exists(None) => self.request(Verb::Get, |server| {
                 let existing = server.store.claims.get(name);
-                existing.map_or(Outcome::Exists(None), |claim| claim.taken(&self.fleet))
+                existing.map_or(Outcome::Exists(None), |claim| {
+                    claim.taken(&self.fleet).into()
+                })
             }),
             outcome => outcome,
         }
@@ -151,15 +154,15 @@ impl Cluster for StoreClient {
         &self.fleet
     }
 
-    async fn list(&self, options: ListParams) -> Result<Listing, Failure> {
-        let mut listing = self.list_pods(options.all)?;
+    async fn list_pods(&self, options: ListParams, _: Duration) -> Result<Listing, Error> {
+        let mut listing = self.list_selected(options.all)?;
         if options.claims {
             self.add_claims(&mut listing)?;
         }
         Ok(listing)
     }
 
-    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
         let selector = Selector::parse(&labels::selector(&self.fleet, false));
         let selector = selector.map_err(|refused| decode::gone(&refused))?;
         let id = self.request(Verb::Watch, |server| {
@@ -174,7 +177,7 @@ impl Cluster for StoreClient {
         Ok(stream::unfold(watch, OpenWatch::next).boxed())
     }
 
-    async fn execute(&self, request: Request) -> Outcome {
+    async fn submit(&self, request: Request) -> Outcome {
         match request {
             Request::Create { name, manifest } => self.create_pod(&name, &manifest),
             Request::Delete {
@@ -255,6 +258,21 @@ impl Cluster for StoreClient {
     fn calls(&self) -> BTreeMap<&'static str, u64> {
         lock(&self.shared.store).calls(&self.fleet)
     }
+
+    async fn list(&self, options: ListParams) -> Result<input::Listing, Failure> {
+        Ok(self.list_pods(options, Duration::MAX).await?.into())
+    }
+
+    async fn watch(
+        &self,
+        from: Revision,
+    ) -> Result<BoxStream<'static, input::WatchEvent>, input::WatchEnd> {
+        Ok(self.watch_pods(from).await?.map(Into::into).boxed())
+    }
+
+    async fn execute(&self, request: Request) -> input::Outcome {
+        self.submit(request).await.into()
+    }
 }
 
 /// The state of a watch stream. Dropping it closes the watch.
@@ -278,7 +296,8 @@ impl OpenWatch {
             let (event, now) =
                 shared.transact(|server| (server.store.next_event(self.id), server.timestamp()));
             if let Some(event) = event {
-                let event = results::watch_event(event, |pod| view(pod, &self.client.fleet, now));
+                let event =
+                    results::watch_event(event, |pod| pod_view(pod, &self.client.fleet, now));
                 self.has_ended = matches!(event, WatchEvent::Ended(_));
                 return Some((event, self));
             }

@@ -12,7 +12,8 @@ use crate::{
 };
 use evenkeel_core::{
     Revision, Uid,
-    input::{Failure, Listing, Outcome, PodView, WatchEnd, WatchEvent},
+    input::Failure,
+    observed::{Outcome, PodView, WatchEnd, WatchEvent},
 };
 use std::sync::Arc;
 
@@ -21,16 +22,6 @@ pub(crate) fn done(object: &Metadata) -> Outcome {
     Outcome::Done {
         revision: object.resource_version.parse().ok(),
         uid: Some(Uid::from(object.uid.as_str())),
-    }
-}
-
-/// Returns an empty list at `revision`.
-pub(crate) fn empty_listing(revision: Revision) -> Listing {
-    Listing {
-        revision,
-        pods: Vec::new(),
-        claims: Vec::new(),
-        undecodable: Vec::new(),
     }
 }
 
@@ -50,7 +41,7 @@ pub(crate) fn watch_event(
         Event::Deleted(pod) => to_event(&pod, WatchEvent::Left),
         Event::Bookmark(revision) => match Revision::new(revision) {
             Some(revision) => WatchEvent::Bookmark(revision),
-            None => WatchEvent::Ended(WatchEnd::Failed(Failure::Undecodable)),
+            None => WatchEvent::Ended(WatchEnd::Failed(Failure::Undecodable.into())),
         },
         Event::Error(refused) => WatchEvent::Ended(decode::gone(&refused)),
         Event::Closed => WatchEvent::Ended(WatchEnd::Closed),

@@ -1,12 +1,7 @@
 //! COST: suspends or shuts down an idle fleet, and resumes it when a target changes.
 
 use super::Controller;
-use crate::{
-    input::{DesiredChange, Input},
-    plan::WakeReason,
-    snapshot::Change,
-    types::Time,
-};
+use crate::{input::DesiredChange, observed::Input, plan::WakeReason, types::Time};
 
 impl Controller {
     /// Adds a resume to `change` if the fleet is suspended as idle and the change asks for
@@ -35,7 +30,7 @@ impl Controller {
         let asleep = change.suspend == Some(true);
         self.desired.apply(&change);
         let input = Input::Desired(change);
-        self.snapshot.apply(&self.config, at, Change::Input(&input));
+        self.snapshot.observe(&self.config, at, &input);
         self.snapshot.idle_state.asleep = asleep;
         self.snapshot.update_idle_timer(&self.config);
     }

@@ -3,7 +3,7 @@
 use super::Controller;
 use crate::{
     config::Config,
-    input::{Failure, Input, Listing, WatchEnd, WatchEvent},
+    observed::{Error, Input, Listing, WatchEnd, WatchEvent},
     output::Output,
     plan::WakeReason,
     snapshot::{Snapshot, retry_delay},
@@ -92,7 +92,7 @@ impl ListWatch {
         &mut self,
         config: &Config,
         at: Time,
-        outcome: &Result<Listing, Failure>,
+        outcome: &Result<Listing, Error>,
         snapshot: &Snapshot,
     ) {
         let include_kept = self

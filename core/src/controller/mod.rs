@@ -1,11 +1,11 @@
 //! The sans-I/O controller. It owns the snapshot, the desired state and the config, assigns action
 //! IDs, and decides when to list and watch.
 //!
-//! Pass every input to [`Controller::handle`] with its arrival time, then take all outputs with
-//! [`Controller::poll`]. If no other input arrives before [`Controller::wake_at`], call `handle`
+//! Pass every input to [`Controller::observe`] with its arrival time, then take all outputs with
+//! [`Controller::poll`]. If no other input arrives before [`Controller::wake_at`], call `observe`
 //! with [`Input::Wake`].
 //!
-//! The controller is deterministic: the same inputs produce the same outputs. After `handle`,
+//! The controller is deterministic: the same inputs produce the same outputs. After `observe`,
 //! [`reconcile`](crate::reconcile()) on its snapshot yields no further actions or notices. It never
 //! fails, and never panics on invalid input.
 
@@ -18,7 +18,8 @@ mod shutdown;
 use crate::{
     config::Config,
     details::Details,
-    input::{Checkpoint, Input, LeaseResult},
+    input::{Checkpoint, LeaseResult},
+    observed::Input,
     output::Output,
     plan::{Plan, Status, WakeReason},
     reconcile::{Desired, plan},
@@ -84,9 +85,15 @@ impl Controller {
         }
     }
 
+    /// Like [`Self::observe`], for an [`input::Input`](crate::input::Input).
+    #[inline]
+    pub fn handle(&mut self, at: Time, input: crate::input::Input) {
+        self.observe(at, input.into());
+    }
+
     /// Handles an input that arrived at `at`: applies it, reconciles, records the resulting plan,
     /// and queues the outputs for [`Self::poll`].
-    pub fn handle(&mut self, at: Time, mut input: Input) {
+    pub fn observe(&mut self, at: Time, mut input: Input) {
         let at = at.max(self.snapshot.now());
         if self.shutdown.is_finished() || !self.list_watch.accepts(at, &input) {
             return;
@@ -95,7 +102,7 @@ impl Controller {
             self.resume_if_needed(change);
             self.desired.apply(change);
         }
-        self.snapshot.apply(&self.config, at, Change::Input(&input));
+        self.snapshot.observe(&self.config, at, &input);
         self.update_schedulers(at, &input);
         self.run_idle_check(at);
         let mut passes = 0;
@@ -124,7 +131,7 @@ impl Controller {
         self.outputs.pop_front()
     }
 
-    /// Returns when to call [`Self::handle`] with [`Input::Wake`] if no other input arrives first,
+    /// Returns when to call [`Self::observe`] with [`Input::Wake`] if no other input arrives first,
     /// and the reason.
     #[must_use]
     pub fn wake_at(&self) -> Option<(Time, WakeReason)> {
@@ -206,7 +213,7 @@ impl Controller {
                 }
             }
             Input::Relist => self.list_watch.relist(at),
-            Input::Wake | Input::Desired(_) | Input::Engine(_) | Input::Answered { .. } => {}
+            Input::Wake | Input::Desired(_) | Input::Report(_) | Input::Answered { .. } => {}
         }
     }
 

@@ -9,7 +9,8 @@ mod table;
 pub use table::TABLE;
 
 use crate::{
-    input::{ContainerView, Phase, PodView},
+    input::{ContainerView, Phase},
+    observed::PodView,
     output::{Cause, Evidence},
 };
 use serde::Serialize;
@@ -242,8 +243,14 @@ impl<'a> Signals<'a> {
 
 /// Classifies a finished or terminating pod from its view alone, without any history.
 #[must_use]
-pub fn shown(view: &PodView) -> &'static End {
+pub fn of_pod(view: &PodView) -> &'static End {
     find(&Signals::from_view(view))
+}
+
+/// Like [`of_pod`], for an [`input::PodView`](crate::input::PodView).
+#[must_use]
+pub fn shown(view: &crate::input::PodView) -> &'static End {
+    of_pod(&view.clone().into())
 }
 
 /// Returns the row for the cause and evidence of a [`Notice::Lost`](crate::output::Notice::Lost).

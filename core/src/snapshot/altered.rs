@@ -8,8 +8,7 @@ use super::{
     record::{Executor, TerminationReason, Write},
 };
 use crate::{
-    encoded::{Denial, PodFlag},
-    input::PodView,
+    observed::{Denial, PodView},
     output::{Cause, Evidence},
     types::{ActionId, ExecutorId, Group, Span, Time},
 };
@@ -37,7 +36,7 @@ impl Snapshot {
             _ => Some(sent_at),
         };
         let max_age = |at: Time| self.now.since(at).0.saturating_add(AGE_TOLERANCE.0);
-        view.has(PodFlag::LabelsChanged) && earliest.is_none_or(|at| view.age_ms <= max_age(at))
+        view.conditions.labels_changed && earliest.is_none_or(|at| view.age_ms <= max_age(at))
     }
 
     /// Returns whether a pod of the group that had its labels changed is still to be deleted.

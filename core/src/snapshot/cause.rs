@@ -7,7 +7,8 @@ use super::record::{
 use crate::{
     config::Config,
     ends::{self, End, ReportedAs, Signals},
-    input::{ContainerView, Phase, PodView},
+    input::{ContainerView, Phase},
+    observed::PodView,
     output::{Cause, Evidence},
     types::Name,
 };

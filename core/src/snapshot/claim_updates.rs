@@ -9,7 +9,8 @@ use super::{
     limiter::{RequestSource, Response, Verb, retry_delay},
 };
 use crate::{
-    input::{ClaimView, Outcome, Refusal},
+    input::ClaimView,
+    observed::{Outcome, Refusal},
     types::{ActionId, ExecutorId, Group, Moment, Name, Span, Time},
 };
 use im::OrdSet;
@@ -114,7 +115,7 @@ impl Reducer<'_> {
                 let (at, tries) = next_retry(tries);
                 let denied = matches!(
                     outcome,
-                    Outcome::Refused(Refusal::Forbidden(_) | Refusal::NotPermitted(_))
+                    Outcome::Refused(Refusal::Forbidden(_) | Refusal::NotPermitted(..))
                 );
                 if matches!(outcome, Outcome::Refused(refusal) if refusal.is_permission_error()) {
                     self.set_refused_finding("delete claim", true);
@@ -142,14 +143,14 @@ impl Reducer<'_> {
         let reason = match refusal {
             Refusal::NamespaceGone => HoldReason::NamespaceGone,
             Refusal::Quota(_) | Refusal::QuotaRace => HoldReason::Quota,
-            Refusal::NotPermitted(_) | Refusal::Forbidden(_) | Refusal::Invalid(_) => {
+            Refusal::NotPermitted(..) | Refusal::Forbidden(_) | Refusal::Invalid(_) => {
                 if refusal.is_permission_error() || matches!(refusal, Refusal::Invalid(_)) {
                     self.set_refused_finding("create claim", true);
                 }
-                let denial = refusal.denial();
-                denial.map_or(HoldReason::ClaimRejected, |(denial, _)| {
-                    HoldReason::Denied(denial)
-                })
+                match refusal {
+                    Refusal::NotPermitted(denial, _) => HoldReason::Denied(*denial),
+                    _ => HoldReason::ClaimRejected,
+                }
             }
             // The concurrency limiter or the lease already pauses all writes in these cases.
             Refusal::TooLate

@@ -2,7 +2,8 @@
 
 use crate::{
     config::Config,
-    input::{ContainerView, Phase, PodView},
+    input::{ContainerView, Phase},
+    observed::PodView,
     plan::Class,
     types::{ExecutorId, Group},
 };

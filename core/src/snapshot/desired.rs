@@ -11,7 +11,6 @@ use super::{
 };
 use crate::{
     config::{EngineMode, RollPolicy},
-    encoded::ClusterMetric,
     input::{DesiredChange, DesiredGroup, EngineReport, KillReason, Shutdown},
     output::{Cause, Why},
     plan::{Class, Finding},
@@ -272,24 +271,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// Applies a metric that the engine reported. The value is stored only if ROLL, SIZE or MORE
-    /// uses it.
+    /// Applies a metric that the engine reported. The value is stored only if ROLL or SIZE uses it.
     pub(super) fn apply_metric(&mut self, id: ExecutorId, name: &Name, value: i64) {
-        let observed = ClusterMetric::decode(name, value);
-        if let Some(ClusterMetric::Zone(zone)) = observed
-            && let Some(node) = self
-                .executors
-                .get(&id)
-                .and_then(|executor| executor.node.clone())
-        {
-            let now = self.now;
-            self.nodes.set_zone(now, &node, zone.0);
-        }
-        if let Some(ClusterMetric::Pulling(pulling)) = observed {
-            self.change(id, |reducer, executor| {
-                executor.set_pulling(reducer.now, pulling);
-            });
-        }
         let Some(executor) = self.executors.get(&id) else {
             // Buffer the metric: whether it is needed depends on the group, which is not known yet.
             if let Some(early) = self.early.get_mut(&id)
@@ -306,9 +289,7 @@ impl Reducer<'_> {
         };
         let tasks = &**name == Extra::TASKS && group.roll.min_tasks > 0;
         let memory = &**name == Extra::MEMORY && group.resize.is_some();
-        let disk =
-            matches!(observed, Some(ClusterMetric::DiskLimit(_))) && group.more_disk.is_some();
-        if policy == Some(name) || tasks || memory || disk {
+        if policy == Some(name) || tasks || memory {
             self.change(id, |reducer, executor| {
                 executor.with_extra(|extra| {
                     extra.metrics.insert(name.clone(), value);

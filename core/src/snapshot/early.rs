@@ -6,7 +6,7 @@ use super::{
     record::{DeferredRequest, EarlyRegistration},
     view::ListBounds,
 };
-use crate::{plan::Finding, types::ExecutorId};
+use crate::{observed::ClusterMetric, plan::Finding, types::ExecutorId};
 
 /// Maximum number of buffered registrations. This exceeds the size of any real fleet, so further
 /// ones are refused as bogus.
@@ -40,7 +40,14 @@ impl Reducer<'_> {
     /// Applies the buffered reports and requests to an executor whose pod has now been observed.
     pub(super) fn apply_early(&mut self, id: ExecutorId, early: EarlyRegistration) {
         for (name, value) in &early.metrics {
-            self.apply_metric(id, name, *value);
+            // Snapshots in older flight records buffer the cluster's values among the metrics.
+            match ClusterMetric::decode(name, *value) {
+                Some(metric) => self.apply_cluster_metric(id, metric),
+                None => self.apply_metric(id, name, *value),
+            }
+        }
+        for metric in early.cluster_metrics {
+            self.apply_cluster_metric(id, metric);
         }
         if let Some((kind, until)) = early.disrupted {
             self.change(id, |reducer, executor| {

@@ -3,9 +3,9 @@
 use super::{Reducer, Scope, Snapshot, gang::Gang, groups::GroupState, record::Executor};
 use crate::{
     config::{Config, GroupConfig, ResourceIncrease},
-    encoded::ClusterMetric,
     ends,
     input::{Checkpoint, DesiredGroup, Grant, GroupCheckpoint},
+    observed::released::encoding::stored_disk_limit,
     output::Cause,
     types::Time,
 };
@@ -98,14 +98,18 @@ impl<S: Scope> Reducer<'_, S> {
             let end = evidence.and_then(|evidence| ends::of(cause, evidence));
             end.is_some_and(|end| end.name == OWN_DISK_LIMIT)
         };
-        let limit = ClusterMetric::disk_limit(|name| executor.metric(name));
+        let extra = executor.extra.as_deref();
+        let limit = extra.and_then(|extra| {
+            extra
+                .disk_limit
+                .or_else(|| stored_disk_limit(&extra.metrics))
+        });
         // A disk limit that is already at the maximum cannot be raised.
         let disk = (group_config.more_disk.filter(|_| disk_exceeded()))
             .filter(|more| limit.is_none_or(|limit| limit < more.max));
         if memory.is_none() && disk.is_none() {
             return;
         }
-        let extra = executor.extra.as_deref();
         let previous = extra.and_then(|extra| extra.memory).map(|view| view.limit);
         let grant = Grant {
             memory: memory.zip(previous).and_then(|(more, previous)| {

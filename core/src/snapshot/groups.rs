@@ -7,8 +7,8 @@ use super::{
 use crate::{
     config::{Config, Ramp, Roll},
     details::Reason,
-    encoded::Denial,
     input::DesiredGroup,
+    observed::Denial,
     plan::Class,
     types::{ActionId, ExecutorId, Span, Time},
 };

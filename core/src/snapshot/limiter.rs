@@ -4,7 +4,8 @@
 use super::groups::HoldReason;
 use crate::{
     config::Config,
-    input::{Failure, Outcome, Refusal},
+    input::Failure,
+    observed::{Error, Outcome, Refusal},
     types::{ActionId, Group, Span, Time},
 };
 use serde::{Deserialize, Serialize};
@@ -100,7 +101,10 @@ impl ConcurrencyLimiter {
             Outcome::Refused(Refusal::NotSent(_) | Refusal::Unauthorized) => {
                 self.pause_writes(now, HoldReason::Unreachable, None);
             }
-            Outcome::Unclear(Server(_) | Throttled) => {
+            Outcome::Unclear(Error {
+                failure: Server(_) | Throttled,
+                ..
+            }) => {
                 // Failed deletes always pause all writes, because a group's own hold only stops its
                 // creates and deletes can fail in large numbers.
                 if self.record_server_error(&response.source)
@@ -110,7 +114,10 @@ impl ConcurrencyLimiter {
                 }
                 self.halve_window(response, newest);
             }
-            Outcome::Unclear(TimedOut | Unreachable) => self.halve_window(response, newest),
+            Outcome::Unclear(Error {
+                failure: TimedOut | Unreachable,
+                ..
+            }) => self.halve_window(response, newest),
             Outcome::Refused(Refusal::TooLate) | Outcome::Unclear(_) => {}
             _ => {
                 if is_create {

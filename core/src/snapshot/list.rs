@@ -9,7 +9,8 @@ use super::{
     view::{ListBounds, Rollback, ViewSource},
 };
 use crate::{
-    input::{Failure, Listing, Outcome, PodView},
+    input::Failure,
+    observed::{Listing, Outcome, PodView},
     output::{Cause, Evidence, Why},
     plan::{Class, Finding},
     types::{ActionId, ExecutorId, Name, Revision, Time, Uid},
@@ -310,7 +311,11 @@ impl Reducer<'_> {
     /// timeout.
     pub(super) fn time_out_action(&mut self, action: ActionId) {
         if let Some(in_flight) = self.actions.remove(&action) {
-            self.record_response(action, in_flight, &Outcome::Unclear(Failure::TimedOut));
+            self.record_response(
+                action,
+                in_flight,
+                &Outcome::Unclear(Failure::TimedOut.into()),
+            );
         }
     }
 

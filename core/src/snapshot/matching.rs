@@ -5,7 +5,7 @@ use super::{
     record::{Executor, Pod},
     view::ViewSource,
 };
-use crate::{input::PodView, types::ExecutorId};
+use crate::{observed::PodView, types::ExecutorId};
 
 /// How a pod observation relates to the known state.
 pub(super) enum PodMatch {

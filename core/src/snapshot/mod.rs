@@ -16,6 +16,7 @@ mod change;
 mod claim_updates;
 pub(crate) mod claims;
 pub(crate) mod classify;
+mod cluster_metrics;
 mod configure;
 mod costs;
 mod desired;
@@ -54,7 +55,8 @@ pub(crate) use limiter::retry_delay;
 
 use crate::{
     config::Config,
-    input::{Grant, Input, Shutdown, WatchEvent},
+    input::{Grant, Shutdown},
+    observed::{Input, Report, WatchEvent},
     output::Why,
     plan::{Finding, InUse, Plan},
     types::{ActionId, ExecutorId, Group, Name, Revision, Span, Time, Uid},
@@ -87,8 +89,8 @@ const MAX_REMOVED_GROUPS: usize = 10_000;
 /// Flight records contain only inputs, because a replay recomputes every [`Change::Issued`].
 #[derive(Clone, Copy, Debug)]
 pub enum Change<'a> {
-    /// An external input.
-    Input(&'a Input),
+    /// An external input. [`Snapshot::observe`] takes the extensible type, and does not copy it.
+    Input(&'a crate::input::Input),
     /// A plan whose actions and notices have just been issued.
     Issued {
         /// The plan that was issued.
@@ -277,12 +279,23 @@ impl Snapshot {
     /// Advances the snapshot to time `at` and applies `change`. Takes O(log n), except for lists
     /// and changes to the desired state of whole groups, which take O(n).
     pub fn apply(&mut self, config: &Config, at: Time, change: Change<'_>) {
+        match change {
+            Change::Input(input) => self.observe(config, at, &input.clone().into()),
+            Change::Issued { plan, first } => {
+                self.update(config, at, |reducer| reducer.apply_issued(plan, first));
+            }
+        }
+    }
+
+    /// Advances the snapshot to time `at` and applies `input`, like [`apply`](Self::apply).
+    pub fn observe(&mut self, config: &Config, at: Time, input: &Input) {
+        self.update(config, at, |reducer| reducer.apply_input(input));
+    }
+
+    fn update(&mut self, config: &Config, at: Time, change: impl FnOnce(&mut Reducer<'_>)) {
         let mut reducer = self.reducer(config);
         reducer.advance(at);
-        match change {
-            Change::Input(input) => reducer.apply_input(input),
-            Change::Issued { plan, first } => reducer.apply_issued(plan, first),
-        }
+        change(&mut reducer);
         reducer.sync_active_templates();
     }
 
@@ -564,7 +577,9 @@ impl Reducer<'_> {
         match input {
             Input::Wake | Input::Relist => {}
             Input::Desired(change) => self.apply_desired(change),
-            Input::Engine(report) => self.apply_report(report),
+            Input::Report(Report::Engine(report)) => self.apply_report(report),
+            Input::Report(Report::Work(report)) => self.apply_work_report(*report),
+            Input::Report(Report::Cluster(id, metric)) => self.apply_cluster_metric(*id, *metric),
             Input::Lease(event) => self.apply_lease_event(event),
             Input::Listed {
                 started, outcome, ..

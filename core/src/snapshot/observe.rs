@@ -13,8 +13,8 @@ use super::{
 };
 use crate::{
     config::{Config, EngineMode},
-    encoded::PodFlag,
-    input::{Phase, PodView},
+    input::Phase,
+    observed::PodView,
     output::{Cause, Evidence, Why},
     plan::{Class, Finding},
     types::{ExecutorId, Group, Moment, Name, Revision, Span, Time},
@@ -538,13 +538,13 @@ impl<S: Scope> Reducer<'_, S> {
 fn startup_phase(now: Time, before: Option<&Seen>, view: &PodView) -> Option<(StartupPhase, Time)> {
     let startup_phase = match view.node {
         _ if view.phase != Phase::Pending => return None,
-        Some(_) if view.has(PodFlag::Pulling) => StartupPhase::PullingImage,
+        Some(_) if view.conditions.pulling => StartupPhase::PullingImage,
         Some(_) => StartupPhase::Starting,
-        None if view.has(PodFlag::VolumeNodeConflict) && !view.claims.is_empty() => {
+        None if view.conditions.volume_node_conflict && !view.claims.is_empty() => {
             StartupPhase::VolumeNodeConflict
         }
-        None if view.has(PodFlag::NodesExcluded) => StartupPhase::NodesExcluded,
-        None if view.has(PodFlag::Queued) => StartupPhase::Queued,
+        None if view.conditions.nodes_excluded => StartupPhase::NodesExcluded,
+        None if view.conditions.queued => StartupPhase::Queued,
         None => return None,
     };
     let known = before.filter(|seen| seen.startup_phase == Some(startup_phase));
@@ -613,7 +613,11 @@ fn store_details(now: Time, executor: &mut Executor, view: &PodView) {
     assign(&mut details.disruption, view.disruption.as_ref());
     details.ready = view.ready;
     details.container_error = match view.phase {
-        Phase::Pending => container_error(now, details.container_error.as_ref(), &view.waiting),
+        Phase::Pending => container_error(
+            now,
+            details.container_error.as_ref(),
+            &view.conditions.waiting,
+        ),
         _ => None,
     };
 }

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     config::Config,
-    input::{Outcome, PodView, Refusal},
+    observed::{Outcome, PodView, Refusal},
     plan::Finding,
     types::{ExecutorId, Group, Name, Revision, Time, Uid},
 };
@@ -230,7 +230,7 @@ impl Reducer<'_> {
                 }
                 sent.retry_after_failure(now, outcome)
             }
-            Outcome::Absent | Outcome::Changed => return self.on_orphan_gone(id, revision),
+            Outcome::Absent | Outcome::Conflict => return self.on_orphan_gone(id, revision),
             // The request was never sent, so it does not count as an attempt.
             Outcome::Refused(Refusal::TooLate) => Write::Retry {
                 kind: WriteKind::Delete,

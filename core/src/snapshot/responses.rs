@@ -10,8 +10,8 @@ use super::{
     record::{CreateResponse, Executor, Lifecycle, Pod, Sent, TerminationReason, Write, WriteKind},
 };
 use crate::{
-    encoded::Denial,
-    input::{Failure, Outcome, PodView, Refusal},
+    input::Failure,
+    observed::{Outcome, PodView, Refusal},
     output::{Cause, Evidence},
     plan::{Class, Finding},
     types::{ActionId, ExecutorId, Name, Revision, Time, Uid},
@@ -133,13 +133,13 @@ impl Reducer<'_> {
             Outcome::Exists(None) => self.on_create_failed(id, Cause::Vanished, None),
             Outcome::Refused(refusal) => self.on_create_refused(id, sent, refusal),
             // The API server never responds to a create with either of these.
-            Outcome::Absent | Outcome::Changed => {
+            Outcome::Absent | Outcome::Conflict => {
                 self.on_create_refused(id, sent, &Refusal::QuotaRace);
             }
-            Outcome::Unclear(failure) => {
+            Outcome::Unclear(error) => {
                 let (now, newest) = (self.now, self.newest_action);
                 let at = now.after(retry_delay(sent.tries));
-                let held_until = match failure {
+                let held_until = match error.failure {
                     Failure::Server(_) | Failure::Throttled => Some(at),
                     // A single lost response does not justify holding the group.
                     Failure::TimedOut | Failure::Unreachable if sent.tries > 0 => Some(now),
@@ -240,7 +240,7 @@ impl Reducer<'_> {
                 return self.schedule_create_retry(id, now.after(INITIAL_RETRY_DELAY), sent);
             }
             Refusal::Quota(_) => HoldReason::Quota,
-            Refusal::NotPermitted(encoded) => HoldReason::Denied(Denial::decode(encoded).0),
+            Refusal::NotPermitted(denial, _) => HoldReason::Denied(*denial),
             Refusal::NamespaceGone => HoldReason::NamespaceGone,
         };
         let at = self.hold_group(id, now, |state| {
@@ -340,10 +340,10 @@ impl Reducer<'_> {
             {
                 Write::None
             }
-            Outcome::Changed if in_flight.precondition == Precondition::Revision => {
+            Outcome::Conflict if in_flight.precondition == Precondition::Revision => {
                 return self.on_precondition_failed(id, sent);
             }
-            Outcome::Absent | Outcome::Changed => return self.on_write_target_gone(id),
+            Outcome::Absent | Outcome::Conflict => return self.on_write_target_gone(id),
             // SIZE: after a lasting refusal, the executor is never resized again.
             Outcome::Refused(refusal) if kind == WriteKind::Resize && is_lasting(refusal) => {
                 self.change(id, |_, executor| {

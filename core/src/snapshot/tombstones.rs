@@ -7,7 +7,7 @@ use super::{
     view::{ListBounds, ViewSource},
 };
 use crate::{
-    input::PodView,
+    observed::PodView,
     types::{ExecutorId, Revision, Uid},
 };
 use std::{collections::BTreeMap, sync::Arc};

@@ -2,7 +2,7 @@
 //! gone backward.
 
 use crate::{
-    input::{Input, Outcome},
+    observed::{Input, Outcome},
     types::{Name, Revision, Time, Uid},
 };
 use serde::{Deserialize, Serialize};

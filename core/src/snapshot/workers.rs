@@ -6,8 +6,8 @@ use super::{
 };
 use crate::{
     config::Config,
-    encoded::WorkReport,
     input::EngineReport,
+    observed::WorkReport,
     output::{Cause, Why},
     types::{ExecutorId, Group},
     work::{WorkReply, WorkState},
@@ -58,46 +58,70 @@ impl Snapshot {
     }
 }
 
+/// Any controller may have a delete in flight for a revision at which the pod was not running. That
+/// delete is certain to fail only once the pod has been seen running, so earlier reports are ignored.
+fn accepts_reports(executor: &Executor) -> bool {
+    executor.is_running() || executor.is_registered()
+}
+
 impl Reducer<'_> {
-    /// Applies `report` if it falls under WORK. Returns `false` for all other reports.
-    pub(super) fn apply_worker_report(&mut self, report: &EngineReport) -> bool {
-        let work = WorkReport::decode(report);
-        let (id, keep) = match (work, report) {
-            (Some(work), _) => (work.executor, (work.state == WorkState::Idle).then_some(0)),
-            (None, EngineReport::Idle { executor, keep }) => (*executor, Some(*keep)),
-            (None, EngineReport::Busy(executor)) => (*executor, None),
-            // Only the worker itself knows that it will not take another task.
-            (None, EngineReport::Drained(id)) => {
-                return self.executors.get(id).is_some_and(|executor| {
-                    executor.worker().confirms && executor.is_self_reporting(self.config)
-                });
-            }
-            (None, _) => return false,
-        };
-        let executor = self.executors.get(&id);
-        let Some(executor) = executor.filter(|executor| executor.is_self_reporting(self.config))
-        else {
-            // Workers repeat their reports, so those about unknown executors need no buffer.
-            return work.is_some();
-        };
-        // Any controller may have a delete in flight for a revision at which the pod was not
-        // running. That delete is certain to fail only once the pod has been seen running.
-        if !executor.is_running() && !executor.is_registered() {
-            return true;
+    /// Applies a worker's own report. Workers repeat their reports, so those about unknown executors
+    /// need no buffer.
+    pub(super) fn apply_work_report(&mut self, report: WorkReport) {
+        let id = report.executor;
+        if !self
+            .self_reporting_executor(id)
+            .is_some_and(accepts_reports)
+        {
+            return;
         }
-        if work.is_some_and(|work| work.state == WorkState::Drained) {
-            // The worker may be confirming the decision of an earlier incarnation.
-            self.release(id, Why::Shrink2, Cause::Released);
-            self.change(id, |_, executor| executor.lifecycle.finish_drain());
-        } else {
+        let keep = match report.state {
+            WorkState::Idle => Some(0),
+            WorkState::Busy => None,
+            WorkState::Drained => {
+                // The worker may be confirming the decision of an earlier incarnation.
+                self.release(id, Why::Shrink2, Cause::Released);
+                self.change(id, |_, executor| executor.lifecycle.finish_drain());
+                return;
+            }
+        };
+        let activity = Activity {
+            keep,
+            sequence: report.sequence,
+            confirms: true,
+        };
+        self.apply_activity(id, activity);
+    }
+
+    /// Applies the engine's `report` if it falls under WORK. Returns `false` for all other reports.
+    pub(super) fn apply_worker_report(&mut self, report: &EngineReport) -> bool {
+        let (id, keep) = match report {
+            EngineReport::Idle { executor, keep } => (*executor, Some(*keep)),
+            EngineReport::Busy(executor) => (*executor, None),
+            // Only the worker itself knows that it will not take another task.
+            EngineReport::Drained(id) => {
+                let executor = self.self_reporting_executor(*id);
+                return executor.is_some_and(|executor| executor.worker().confirms);
+            }
+            _ => return false,
+        };
+        let Some(executor) = self.self_reporting_executor(id) else {
+            return false;
+        };
+        if accepts_reports(executor) {
             let activity = Activity {
                 keep,
-                sequence: work.and_then(|work| work.sequence),
-                confirms: work.is_some(),
+                sequence: None,
+                confirms: false,
             };
             self.apply_activity(id, activity);
         }
         true
+    }
+
+    fn self_reporting_executor(&self, id: ExecutorId) -> Option<&Executor> {
+        let executor = self.executors.get(&id);
+        executor.filter(|executor| executor.is_self_reporting(self.config))
     }
 
     /// Registers the worker, and records whether it is busy or idle.

@@ -5,7 +5,8 @@ use super::file::{Pod, PodKeys};
 use super::values::PodPhase;
 use evenkeel::core::{
     ExecutorId, Group, Name, Revision, Time, Uid,
-    input::{ClaimView, ContainerView, Labels, MemoryView, Phase, PodView},
+    input::{ClaimView, ContainerView, Labels, MemoryView, Phase},
+    observed::PodView,
 };
 use std::collections::BTreeMap;
 
@@ -131,28 +132,26 @@ impl Cluster {
                 _ => {}
             }
         }
-        PodView {
-            name: base.name.clone(),
-            labels,
-            uid: uid(id, keys.uid.as_deref()),
-            revision,
-            age_ms: now.since(created_at).0,
-            deleting: is_deleting.then_some(grace),
-            phase,
-            node: on_node.then(|| node.as_str().into()),
-            ip: (phase == Phase::Running).then(|| "10.0.0.1".into()),
-            reason: reason.map(name),
-            disruption: keys.condition.as_ref().map(name),
-            ready: keys
-                .ready
-                .unwrap_or(phase == Phase::Running && !is_deleting),
-            main: main(pod, phase, container_reason, reason.is_some(), &base),
-            sidecar_failed: keys.sidecars.values().any(|exit| exit.exit_code != 0),
-            waiting: keys.waiting.iter().map(name).collect(),
-            memory: record.memory,
-            claims: record.claims.clone(),
-            message: keys.message.as_ref().map(name),
-        }
+        let uid = uid(id, keys.uid.as_deref());
+        let mut view = PodView::accepted(base.name.clone(), labels, uid, revision);
+        view.age_ms = now.since(created_at).0;
+        view.deleting = is_deleting.then_some(grace);
+        view.phase = phase;
+        view.node = on_node.then(|| node.as_str().into());
+        view.ip = (phase == Phase::Running).then(|| "10.0.0.1".into());
+        view.reason = reason.map(name);
+        view.disruption = keys.condition.as_ref().map(name);
+        view.ready = keys
+            .ready
+            .unwrap_or(phase == Phase::Running && !is_deleting);
+        view.main = main(pod, phase, container_reason, reason.is_some(), &base);
+        view.sidecar_failed = keys.sidecars.values().any(|exit| exit.exit_code != 0);
+        // Scenario files name conditions as flight records do, among the waiting reasons.
+        view.conditions = keys.waiting.iter().map(name).collect::<Vec<_>>().into();
+        view.memory = record.memory;
+        view.claims = record.claims.clone();
+        view.message = keys.message.as_ref().map(name);
+        view
     }
 
     /// Builds the view of a newly created pod.
@@ -163,16 +162,15 @@ impl Cluster {
             finished: false,
             template: Some(record.template),
         };
-        PodView {
-            memory: record.memory,
-            claims: record.claims.clone(),
-            ..PodView::accepted(
-                id.pod_name(&self.fleet),
-                labels,
-                uid(id, None),
-                to_revision(1),
-            )
-        }
+        let mut view = PodView::accepted(
+            id.pod_name(&self.fleet),
+            labels,
+            uid(id, None),
+            to_revision(1),
+        );
+        view.memory = record.memory;
+        view.claims = record.claims.clone();
+        view
     }
 
     /// Returns the claims as they appear in a list response at `now`.

@@ -13,12 +13,12 @@ use super::{
 };
 use evenkeel::{
     core::{
-        ExecutorId, Group, Input, Name, Span,
-        encoded::WorkReport,
+        ExecutorId, Group, Name, Span,
         input::{
             Checkpoint, ClaimView, DesiredChange, DesiredGroup, EngineReport, KillReason,
-            MemoryView, PodView, WatchEnd, WatchEvent,
+            MemoryView,
         },
+        observed::{Input, PodView, WatchEnd, WatchEvent, WorkReport},
         output::{Action, Cause},
         plan::Class,
     },
@@ -229,7 +229,7 @@ impl<'a> Runner<'a> {
                 for (id, keys) in &reports.0 {
                     let id = id.resolve(harness.incarnation());
                     let report = WorkReport::new(id, keys.state, keys.seq);
-                    harness.send_and_settle(Input::Engine(report.encode()))?;
+                    harness.send_and_settle(Input::from(report))?;
                     let controller = &harness.controller;
                     let got = controller.snapshot().work_reply(controller.config(), id);
                     if let Some(expected) = keys.reply.filter(|expected| *expected != got) {
@@ -247,7 +247,7 @@ impl<'a> Runner<'a> {
                         DisruptReason::NodeLost => Cause::NodeLost,
                     };
                     let executor = id.resolve(harness.incarnation());
-                    harness.send_and_settle(Input::Engine(EngineReport::Disrupted {
+                    harness.send_and_settle(Input::from(EngineReport::Disrupted {
                         executor,
                         reason,
                         deadline: None,
@@ -516,7 +516,7 @@ impl<'a> Runner<'a> {
         let incarnation = self.harness.incarnation();
         let of = |id: &Id| id.resolve(incarnation);
         let mut inputs: Vec<Input> = Vec::new();
-        let report = |report| Input::Engine(report);
+        let report = |report: EngineReport| Input::from(report);
         inputs.extend(
             keys.registered
                 .iter()

@@ -9,9 +9,10 @@ pub use basic::{BasicEngine, EngineBehavior};
 
 use crate::test_case::EngineFault;
 use evenkeel::core::{
-    Config, Controller, ExecutorId, Group, Input, Span, Status, Time,
+    Config, Controller, ExecutorId, Group, Span, Status, Time,
     config::EngineMode,
-    input::{DesiredChange, DesiredGroup, EngineReport},
+    input::{DesiredChange, DesiredGroup},
+    observed::Input,
     output::{Notice, Why},
 };
 use std::{
@@ -109,8 +110,8 @@ pub struct EngineContext<'a> {
 
 impl EngineContext<'_> {
     /// Sends a report about an executor to the controller after the delay `after`.
-    pub fn report(&mut self, after: Span, report: EngineReport) {
-        self.inputs.push((after, Input::Engine(report)));
+    pub fn report(&mut self, after: Span, report: impl Into<Input>) {
+        self.inputs.push((after, report.into()));
     }
 
     /// Sends a change of the desired state after the delay `after`. Leave targets to the simulator,

@@ -8,7 +8,7 @@ use super::{Engine, EngineContext};
 use crate::test_case::EngineFault;
 use evenkeel::core::{
     Config, ExecutorId, Group, Span, Status, Time,
-    encoded::WorkReport,
+    observed::WorkReport,
     output::{Notice, Why},
     work::{WorkReply, WorkState},
 };
@@ -219,7 +219,7 @@ impl Engine for Workers {
         match self.timers[token as usize] {
             Timer::Step(executor) => self.step(executor, ctx),
             Timer::Arrives(report) => {
-                ctx.report(Span(0), report.encode());
+                ctx.report(Span(0), report);
                 self.schedule(0, Timer::Applied(report), ctx);
             }
             Timer::Applied(report) => {

@@ -2,7 +2,8 @@
 
 use evenkeel::core::{
     ExecutorId, Group, Revision, Span, Time, Uid,
-    input::{ContainerView, Labels, Outcome, Phase, PodView, Refusal},
+    input::{ContainerView, Labels, Phase},
+    observed::{Outcome, PodView, Refusal},
     output::Action,
 };
 use serde::Serialize;
@@ -69,10 +70,9 @@ impl Pod {
 
     /// Returns the view of the pod at `now`, with its age capped at the longest timeout.
     fn view_at(&self, now: Time) -> PodView {
-        PodView {
-            age_ms: now.since(self.created_at).min(MAX_TIMEOUT).0,
-            ..self.view.clone()
-        }
+        let mut view = self.view.clone();
+        view.age_ms = now.since(self.created_at).min(MAX_TIMEOUT).0;
+        view
     }
 }
 
@@ -186,7 +186,7 @@ impl ClusterAt<'_> {
         let uid_differs = uid.is_some_and(|uid| *uid != pod.view.uid);
         let revision_differs = revision.is_some_and(|revision| revision != pod.view.revision);
         if uid_differs || revision_differs {
-            return Outcome::Changed;
+            return Outcome::Conflict;
         }
         let uid = pod.view.uid.clone();
         if pod.view.node.is_none() {
@@ -208,7 +208,7 @@ impl ClusterAt<'_> {
             return Outcome::Absent;
         };
         if pod.view.uid != *uid {
-            return Outcome::Changed;
+            return Outcome::Conflict;
         }
         self.change(executor, |view| view.labels.finished = true);
         Outcome::Done {

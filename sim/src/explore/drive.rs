@@ -6,10 +6,11 @@ use super::{
 };
 use crate::{invariants::Fact, recorder::Step};
 use evenkeel::core::{
-    Input, Output, Revision, Time,
+    Output, Revision, Time,
     config::EngineMode,
     flight,
-    input::{Checkpoint, LeaseResult, WatchEnd, WatchEvent},
+    input::{Checkpoint, LeaseResult},
+    observed::{Input, WatchEnd, WatchEvent},
     output::{Action, LeaseOperation, Notice},
 };
 use std::collections::VecDeque;
@@ -40,17 +41,13 @@ impl State {
                 wake_due: wake.is_some_and(|(wake, _)| wake <= at),
             });
             let recorded_input = self.recorder.is_some().then(|| input.clone());
-            self.controller.handle(at, input);
+            self.controller.observe(at, input);
             let outputs: Vec<Output> = std::iter::from_fn(|| self.controller.poll()).collect();
             if let (Some(recorder), Some(input)) = (&mut self.recorder, recorded_input) {
                 recorder.record_step(Step {
                     process,
                     world: at,
-                    step: flight::Step {
-                        at,
-                        input,
-                        outputs: outputs.clone(),
-                    },
+                    step: flight::Entry::new(at, input, outputs.clone()),
                 });
             }
             for output in outputs {

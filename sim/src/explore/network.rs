@@ -3,7 +3,7 @@
 use crate::invariants::executor::verb;
 use evenkeel::core::{
     ActionId, ExecutorId, Name, RequestId, Revision, Time,
-    input::{Listing, Outcome, PodView, WatchEvent},
+    observed::{Listing, Outcome, PodView, WatchEvent},
     output::{Action, Why},
 };
 use serde::Serialize;

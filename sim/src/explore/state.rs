@@ -12,8 +12,9 @@ use crate::{
     recorder::Recorder,
 };
 use evenkeel::core::{
-    Controller, ExecutorId, Group, Input, Revision, Span, Time,
+    Controller, ExecutorId, Group, Revision, Span, Time,
     input::{Checkpoint, DesiredChange, DesiredGroup},
+    observed::Input,
 };
 use serde::Serialize;
 use std::{

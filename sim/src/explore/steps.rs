@@ -8,10 +8,9 @@ use super::{
 };
 use crate::invariants::Fact;
 use evenkeel::core::{
-    ActionId, Input,
-    input::{
-        DesiredChange, EngineReport, Failure, Listing, Outcome, Refusal, WatchEnd, WatchEvent,
-    },
+    ActionId,
+    input::{DesiredChange, EngineReport, Failure},
+    observed::{Input, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
 
 impl State {
@@ -49,7 +48,7 @@ impl State {
                     self.handle(Input::Listed {
                         request: listing.request,
                         started: listing.started,
-                        outcome: Err(Failure::Unreachable),
+                        outcome: Err(Failure::Unreachable.into()),
                     });
                 }
             }
@@ -74,16 +73,16 @@ impl State {
             Choice::Register(id) => {
                 self.engine.registered.insert(id);
                 self.engine.reported.insert(id);
-                self.handle(Input::Engine(EngineReport::Registered(id)));
+                self.handle(Input::from(EngineReport::Registered(id)));
                 // The model has no work to run, so an executor is idle as soon as it registers.
-                self.handle(Input::Engine(EngineReport::Idle {
+                self.handle(Input::from(EngineReport::Idle {
                     executor: id,
                     keep: 0,
                 }));
             }
             Choice::Drain(id) => {
                 self.engine.draining.remove(&id);
-                self.handle(Input::Engine(EngineReport::Drained(id)));
+                self.handle(Input::from(EngineReport::Drained(id)));
             }
             Choice::NextTarget => {
                 self.engine.targets_sent += 1;
@@ -105,7 +104,7 @@ impl State {
                     requests.find(|request| request.process == process && request.id.0 == id);
                 if let Some(request) = found {
                     request.awaited = None;
-                    let lost = Outcome::Unclear(Failure::TimedOut);
+                    let lost = Outcome::Unclear(Failure::TimedOut.into());
                     self.network
                         .responses
                         .push(Response::new(ActionId(id), lost));
@@ -238,12 +237,10 @@ impl State {
         let Some(listing) = &mut self.network.listing else {
             return;
         };
-        listing.read = Some(Listing {
-            revision: self.cluster.revision(),
-            pods: self.cluster.list(self.now, listing.all),
-            claims: Vec::new(),
-            undecodable: Vec::new(),
-        });
+        listing.read = Some(Listing::new(
+            self.cluster.revision(),
+            self.cluster.list(self.now, listing.all),
+        ));
     }
 
     fn deliver_list(&mut self) {

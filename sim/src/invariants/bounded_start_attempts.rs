@@ -2,7 +2,7 @@
 //! explains the shortfall.
 
 use super::{ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, violated};
-use evenkeel::core::{Group, Input, Output, Time, output::Action, plan::Unmet};
+use evenkeel::core::{Group, Output, Time, observed::Input, output::Action, plan::Unmet};
 use std::collections::BTreeMap;
 
 /// Checks invariant L4.

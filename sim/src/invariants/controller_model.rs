@@ -11,11 +11,8 @@ use super::{
 use evenkeel::core::{
     ActionId, Config, ExecutorId, Group, RequestId, Revision, Time,
     config::IdlePolicy,
-    encoded::{PodFlag, WorkReport},
-    input::{
-        DesiredChange, DesiredGroup, EngineReport, Input, KillReason, LeaseResult, Outcome, Phase,
-        PodView, Refusal, Shutdown, WatchEvent,
-    },
+    input::{DesiredChange, DesiredGroup, EngineReport, KillReason, LeaseResult, Phase, Shutdown},
+    observed::{Input, Outcome, PodView, Refusal, Report, WatchEvent, WorkReport},
     output::{Action, Notice, Why},
     plan::Finding,
     work::WorkState,
@@ -241,7 +238,8 @@ impl ControllerModel {
         self.resolve_suspect_list(false);
         match input {
             Input::Desired(change) => self.on_desired_change(change),
-            Input::Engine(report) => self.on_engine_report(report),
+            Input::Report(Report::Engine(report)) => self.on_engine_report(report),
+            Input::Report(Report::Work(report)) => self.on_work_report(*report),
             Input::Lease(update) => match update {
                 LeaseResult::Held {
                     incarnation,
@@ -298,12 +296,12 @@ impl ControllerModel {
                 WatchEvent::Bookmark(revision) => {
                     self.advance_revision(Some(*revision));
                 }
-                WatchEvent::Undecodable(_) => {}
+                _ => {}
             },
             Input::Answered { action, outcome } => {
                 self.on_response(now, *action, outcome, injected)
             }
-            Input::Wake | Input::Relist => {}
+            _ => {}
         }
     }
 
@@ -417,9 +415,6 @@ impl ControllerModel {
     }
 
     fn on_engine_report(&mut self, report: &EngineReport) {
-        if let Some(work) = WorkReport::decode(report) {
-            return self.on_work_report(work);
-        }
         match report {
             EngineReport::Registered(id) => {
                 let record = self.record_mut(*id);
@@ -671,7 +666,7 @@ impl ControllerModel {
                 }
             }
             // SEE-4: the pod was created with other labels, so it is out of view from the start.
-            Outcome::Exists(Some(view)) if view.has(PodFlag::LabelsChanged) => {
+            Outcome::Exists(Some(view)) if view.conditions.labels_changed => {
                 (record.create_confirmed, record.gone, record.left_view) = (true, true, true);
                 record.uid = record.uid.take().or(Some(view.uid.clone()));
             }
@@ -709,7 +704,7 @@ impl ControllerModel {
                     record.gone |= record.uid.is_some();
                 }
             }
-            Outcome::Changed => {
+            Outcome::Conflict => {
                 record.failed_write = None;
                 // The delete's precondition failed, so the executor keeps running as if the delete
                 // had never been issued.
@@ -744,6 +739,7 @@ impl ControllerModel {
                     count: previous.map_or(0, |failed| failed.count) + 1,
                 });
             }
+            other => unreachable!("the model does not know the outcome {other:?}"),
         }
     }
 }

@@ -2,7 +2,7 @@
 //! from a flight record behaves exactly like the original on the same input.
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, properties, violated};
-use evenkeel::core::{Controller, Input, Output, Time};
+use evenkeel::core::{Controller, Output, Time, observed::Input};
 use serde::{Serialize, de::DeserializeOwned};
 
 /// Number of inputs between two checks.
@@ -49,7 +49,7 @@ impl CoreProperties {
             return Ok(());
         }
         let (mut controller, input): (Controller, Input) = round_trip(&(controller, input))?;
-        controller.handle(at, input.clone());
+        controller.observe(at, input.clone());
         let outputs: Vec<Output> = std::iter::from_fn(|| controller.poll()).collect();
         self.prediction = Some(Box::new(Prediction {
             process,

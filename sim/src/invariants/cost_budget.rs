@@ -5,7 +5,7 @@ use super::{
     ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, termination::is_finished,
     violated,
 };
-use evenkeel::core::{Group, Input, Output, Time, Uid, config::Costs, output::Action};
+use evenkeel::core::{Group, Output, Time, Uid, config::Costs, observed::Input, output::Action};
 use std::collections::BTreeMap;
 
 /// Maximum error in a pod's accounted time. Observations arrive late, and a controller's most

@@ -4,7 +4,8 @@
 use super::ground_truth::End;
 use evenkeel::core::{
     Group, Revision, Time, Uid,
-    input::{Phase, PodView},
+    input::Phase,
+    observed::PodView,
     output::{Action, Cause, Why},
 };
 use serde::Serialize;
@@ -239,8 +240,7 @@ impl ExecutorRecord {
     pub(super) fn observe_status(&mut self, view: &PodView, uncertain: bool) {
         let is_ready = view.phase == Phase::Running && view.ready;
         self.pod_ready.update(is_ready, uncertain);
-        let mut waiting = view.waiting.iter();
-        let is_queued = waiting.any(|reason| **reason == *PodView::QUEUED);
+        let is_queued = view.conditions.queued;
         self.queued.update(is_queued, uncertain);
     }
 

@@ -3,8 +3,8 @@
 
 use evenkeel::api::pod::Metadata;
 use evenkeel::core::{
-    ActionId, ExecutorId, Input, Output, Time,
-    input::{Outcome, PodView},
+    ActionId, ExecutorId, Output, Time,
+    observed::{Input, Outcome, PodView},
     output::{Action, Why},
 };
 

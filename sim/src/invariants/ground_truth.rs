@@ -11,7 +11,8 @@ use super::{
 };
 use evenkeel::core::{
     Config, ExecutorId, Group, Name, Output, Time, Uid,
-    input::{Outcome, Phase, PodView},
+    input::Phase,
+    observed::{Outcome, PodView},
     output::{Action, LeaseOperation},
 };
 use serde::Serialize;
@@ -375,11 +376,7 @@ impl GroundTruth {
                 view: view.clone(),
                 finished: is_finished(view, check_all_containers),
                 was_out_of_view: was_out_of_view || view.labels.executor.is_none(),
-                was_queued: was_queued
-                    || view
-                        .waiting
-                        .iter()
-                        .any(|reason| **reason == *PodView::QUEUED),
+                was_queued: was_queued || view.conditions.queued,
             };
             if pod.is_in_view() {
                 self.in_view.insert(view.name.clone());

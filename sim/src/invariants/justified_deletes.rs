@@ -4,9 +4,10 @@
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, ground_truth::ActualPod, violated};
 use evenkeel::core::{
-    ExecutorId, Input, Output, Revision, Span,
+    ExecutorId, Output, Revision, Span,
     config::{EngineMode, Shrink},
-    input::{EngineReport, Outcome, PodView},
+    input::EngineReport,
+    observed::{Conditions, Input, Outcome, Report},
     output::{Action, Notice, Why},
 };
 use std::collections::BTreeSet;
@@ -132,9 +133,10 @@ impl Invariant for JustifiedDeletes {
                 let is_waiting = pod.is_some_and(|pod| {
                     // Other waiting reasons justify the delete: a pod with a different claim or
                     // template might be scheduled.
-                    let mut waiting = pod.view.waiting.iter();
+                    let mut conditions = pod.view.conditions.clone();
+                    conditions.queued = false;
                     pod.view.node.is_none()
-                        && waiting.all(|reason| **reason == *PodView::QUEUED)
+                        && conditions == Conditions::default()
                         && !is_outdated(ground_truth, *process, pod)
                         && !self.outdated.contains(executor)
                 });
@@ -184,7 +186,7 @@ impl Invariant for JustifiedDeletes {
                 Ok(())
             }
             Fact::Input {
-                input: Input::Engine(EngineReport::Registered(executor)),
+                input: Input::Report(Report::Engine(EngineReport::Registered(executor))),
                 process,
                 ..
             } => {

@@ -3,8 +3,9 @@
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::core::{
-    ExecutorId, Group, Input, Output,
+    ExecutorId, Group, Output,
     input::DesiredChange,
+    observed::Input,
     output::{Action, Cause, Notice},
 };
 use std::collections::BTreeMap;

@@ -35,7 +35,7 @@ pub use ground_truth::GroundTruth;
 pub(crate) use termination::Injected;
 
 use evenkeel::core::{
-    Config, Controller, ExecutorId, Group, Input, Name, Revision, Span, Time, Uid,
+    Config, Controller, ExecutorId, Group, Name, Revision, Span, Time, Uid, observed::Input,
 };
 use std::{collections::BTreeSet, sync::Arc};
 

@@ -2,7 +2,11 @@
 //! observed causes no action.
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, violated};
-use evenkeel::core::{ExecutorId, Input, Output, Revision, input::WatchEvent, output::Notice};
+use evenkeel::core::{
+    ExecutorId, Output, Revision,
+    observed::{Input, WatchEvent},
+    output::Notice,
+};
 
 /// Checks invariant S13.
 #[derive(Clone, Debug, Default)]

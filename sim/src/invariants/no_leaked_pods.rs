@@ -6,7 +6,9 @@
 
 use super::{ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::core::{
-    ActionId, Group, Input, Name, Output, Uid, encoded::PodFlag, input::Outcome, output::Action,
+    ActionId, Group, Name, Output, Uid,
+    observed::{Input, Outcome},
+    output::Action,
 };
 use std::collections::BTreeMap;
 
@@ -37,7 +39,7 @@ impl Invariant for NoLeakedPods {
             } => {
                 if let Some(group) = self.creates.remove(&(*process, *action))
                     && let Outcome::Exists(Some(pod)) = outcome
-                    && pod.has(PodFlag::LabelsChanged)
+                    && pod.conditions.labels_changed
                 {
                     let pods = self.relabeled.entry((*process, group)).or_default();
                     pods.push((pod.name.clone(), pod.uid.clone()));

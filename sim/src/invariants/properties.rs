@@ -4,9 +4,9 @@
 use super::{Result, violated};
 use evenkeel::{
     core::{
-        Change, Controller, ExecutorId, Input, Revision, Snapshot, Span, Time,
+        Controller, ExecutorId, Revision, Snapshot, Span, Time,
         config::TerminationConfig,
-        input::{PodView, WatchEvent},
+        observed::{Input, PodView, WatchEvent},
         output::Notice,
         reconcile,
     },
@@ -62,7 +62,7 @@ fn check_status_is_explained(controller: &Controller) -> Result {
 
 fn snapshot_after(controller: &Controller, at: Time, input: &Input) -> Snapshot {
     let mut after = controller.snapshot().clone();
-    after.apply(controller.config(), at, Change::Input(input));
+    after.observe(controller.config(), at, input);
     after
 }
 
@@ -98,16 +98,17 @@ fn check_idempotent(controller: &Controller, last_input: &Input) -> Result {
             event: event @ (WatchEvent::Seen(view) | WatchEvent::Left(view)),
         } if has_executor_name(view) => {
             let older = Revision::new(view.revision.get() - 1).map(|revision| {
-                let view = view.clone();
-                WatchEvent::Seen(PodView { revision, ..view })
+                let mut view = view.clone();
+                view.revision = revision;
+                WatchEvent::Seen(view)
             });
             // First run any timers that are due now, so that they don't affect the comparison.
             let mut before = controller.clone();
-            before.handle(snapshot.now(), Input::Wake);
+            before.observe(snapshot.now(), Input::Wake);
             let mut replayed = before.clone();
             for event in [event.clone()].into_iter().chain(older) {
                 let request = *request;
-                replayed.handle(snapshot.now(), Input::Watched { request, event });
+                replayed.observe(snapshot.now(), Input::Watched { request, event });
             }
             if replayed.snapshot() != before.snapshot() {
                 let [old_text, new_text] =
@@ -160,6 +161,6 @@ pub fn check_reconfigure(controller: &Controller) -> Result {
     };
     copy.reconfigure(config);
     copy.snapshot().check_indices(copy.config())?;
-    copy.handle(copy.snapshot().now(), Input::Wake);
+    copy.observe(copy.snapshot().now(), Input::Wake);
     copy.snapshot().check_indices(copy.config())
 }

@@ -5,7 +5,8 @@
 
 use evenkeel::core::{
     Revision, Uid,
-    input::{ContainerView, Phase, PodView},
+    input::{ContainerView, Phase},
+    observed::PodView,
 };
 use serde::Serialize;
 use std::collections::BTreeMap;

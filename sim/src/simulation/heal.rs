@@ -10,8 +10,9 @@ use crate::{
 use evenkeel::{
     api::labels,
     core::{
-        Controller, Group, Input, Name, Span, Time,
-        input::{ContainerView, DesiredChange, KillReason, PodView, Shutdown},
+        Controller, Group, Name, Span, Time,
+        input::{ContainerView, DesiredChange, KillReason, Shutdown},
+        observed::{Input, PodView},
         plan::Unmet,
     },
 };

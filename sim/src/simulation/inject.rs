@@ -13,8 +13,9 @@ use evenkeel::{
         pod::{OwnerReference, Pod},
     },
     core::{
-        ExecutorId, Group, Input, Name, Revision, Span, Time,
-        input::{DesiredChange, DesiredGroup, EngineReport, KillReason, PodView},
+        ExecutorId, Group, Name, Revision, Span, Time,
+        input::{DesiredChange, DesiredGroup, EngineReport, KillReason},
+        observed::{Input, PodView},
         output::Cause,
     },
     fake::{
@@ -248,7 +249,7 @@ impl Simulation {
                 let report = EngineReport::Registered(ExecutorId::new(*incarnation, *sequence));
                 self.schedule(
                     now,
-                    ScheduledEvent::EngineInput(Box::new(Input::Engine(report))),
+                    ScheduledEvent::EngineInput(Box::new(Input::from(report))),
                 );
             }
             Event::Quota {
@@ -363,7 +364,7 @@ impl Simulation {
                     let idle = EngineReport::Idle { executor, keep: 0 };
                     self.schedule(
                         now,
-                        ScheduledEvent::EngineInput(Box::new(Input::Engine(idle))),
+                        ScheduledEvent::EngineInput(Box::new(Input::from(idle))),
                     );
                 }
             }
@@ -486,7 +487,7 @@ impl Simulation {
 
     pub(super) fn pod_view(&mut self, name: &Name) -> Option<PodView> {
         let pod = self.world.pod(name)?.clone();
-        self.world.view(&pod, &self.setup.fleet).ok()
+        self.world.pod_view(&pod, &self.setup.fleet).ok()
     }
 
     fn note_claims_lost(&mut self) {
@@ -697,21 +698,21 @@ impl Simulation {
             .map_or(Time(0), |process| process.local_time(now));
         let desired = |change: DesiredChange| Input::Desired(change);
         let input = match report {
-            ExecutorReport::Idle(keep) => Input::Engine(EngineReport::Idle {
+            ExecutorReport::Idle(keep) => Input::from(EngineReport::Idle {
                 executor,
                 keep: *keep,
             }),
-            ExecutorReport::Busy => Input::Engine(EngineReport::Busy(executor)),
+            ExecutorReport::Busy => Input::from(EngineReport::Busy(executor)),
             ExecutorReport::Registered => {
                 self.false_registrations.insert(executor);
-                Input::Engine(EngineReport::Registered(executor))
+                Input::from(EngineReport::Registered(executor))
             }
-            ExecutorReport::Disrupted(within) => Input::Engine(EngineReport::Disrupted {
+            ExecutorReport::Disrupted(within) => Input::from(EngineReport::Disrupted {
                 executor,
                 reason: Cause::Preempted,
                 deadline: within.map(|within| local.after(within)),
             }),
-            ExecutorReport::Metric { name, value } => Input::Engine(EngineReport::Metric {
+            ExecutorReport::Metric { name, value } => Input::from(EngineReport::Metric {
                 executor,
                 name: name.as_str().into(),
                 value: *value,

@@ -21,11 +21,12 @@ use crate::{
 use evenkeel::{
     api::{
         pod::{OwnerReference, Pod},
-        view::view,
+        view::pod_view,
     },
     core::{
-        Config, Controller, ExecutorId, Group, Input, Name, Output, Span, Time,
-        input::{ContainerView, DesiredChange, DesiredGroup, Phase, PodView, Shutdown},
+        Config, Controller, ExecutorId, Group, Name, Output, Span, Time,
+        input::{ContainerView, DesiredChange, DesiredGroup, Phase, Shutdown},
+        observed::{Input, PodView},
         output::Notice,
     },
     fake::{World, WorldConfig},
@@ -304,7 +305,7 @@ impl Simulation {
         let mut hasher = self.hasher;
         self.world.now().hash(&mut hasher);
         for pod in self.world.pods() {
-            if let Ok(view) = view(pod, &self.setup.fleet, self.world.wall_second()) {
+            if let Ok(view) = pod_view(pod, &self.setup.fleet, self.world.wall_second()) {
                 view.hash(&mut hasher);
             }
         }
@@ -363,7 +364,7 @@ impl Simulation {
         let changes: Vec<(Arc<Pod>, bool)> = changes.collect();
         self.dispatched_revision = self.world.revision();
         for (pod, gone) in changes {
-            let Ok(view) = self.world.view(&pod, &fleet) else {
+            let Ok(view) = self.world.pod_view(&pod, &fleet) else {
                 continue;
             };
             let executor = executor_of(&fleet, &view);
@@ -519,11 +520,7 @@ impl Simulation {
             recorder.record_step(Step {
                 process: serial,
                 world: now,
-                step: evenkeel::core::flight::Step {
-                    at,
-                    input,
-                    outputs: outputs.clone(),
-                },
+                step: evenkeel::core::flight::Entry::new(at, input, outputs.clone()),
             });
         }
         let exits = outputs.contains(&Output::Finished);

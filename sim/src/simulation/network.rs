@@ -8,8 +8,9 @@ use crate::{
 };
 use evenkeel::{
     core::{
-        ActionId, Input, RequestId, Revision, Span, Time,
-        input::{Failure, Outcome, Refusal},
+        ActionId, RequestId, Revision, Span, Time,
+        input::Failure,
+        observed::{Input, Outcome, Refusal},
         output::{Action, LeaseOperation, Why},
     },
     port::{Lease, LeaseError, LeaseRequest, ListParams, Request},
@@ -222,7 +223,7 @@ impl Simulation {
             Action::CreateClaim { .. } | Action::DeleteClaim { .. } => Verb::Claim,
         });
         if fault == Some(RequestFault::NotSent) || self.is_network_down() {
-            let outcome = Outcome::Refused(Refusal::NotSent(Failure::Unreachable));
+            let outcome = Outcome::Refused(Refusal::NotSent(Failure::Unreachable.into()));
             return self.reply(
                 process,
                 Input::Answered {
@@ -239,7 +240,7 @@ impl Simulation {
         if timed_out {
             let input = Box::new(Input::Answered {
                 action: id,
-                outcome: Outcome::Unclear(Failure::TimedOut),
+                outcome: Outcome::Unclear(Failure::TimedOut.into()),
             });
             self.schedule(now.after(timeout), ScheduledEvent::Input { process, input });
         }
@@ -303,8 +304,8 @@ impl Simulation {
             return refused(Refusal::NamespaceGone);
         }
         match write.fault {
-            Some(RequestFault::RequestLost) => Outcome::Unclear(Failure::Unreachable),
-            Some(RequestFault::ServerError(code)) => Outcome::Unclear(Failure::Server(code)),
+            Some(RequestFault::RequestLost) => Outcome::Unclear(Failure::Unreachable.into()),
+            Some(RequestFault::ServerError(code)) => Outcome::Unclear(Failure::Server(code).into()),
             Some(RequestFault::Throttled(retry_after_ms)) => {
                 refused(Refusal::Throttled { retry_after_ms })
             }
@@ -314,11 +315,11 @@ impl Simulation {
             Some(RequestFault::Unauthorized) => refused(Refusal::Unauthorized),
             Some(RequestFault::ReplyLost) => {
                 self.apply_write(write);
-                Outcome::Unclear(Failure::Unreachable)
+                Outcome::Unclear(Failure::Unreachable.into())
             }
             Some(RequestFault::ServerErrorAfter(code)) => {
                 self.apply_write(write);
-                Outcome::Unclear(Failure::Server(code))
+                Outcome::Unclear(Failure::Server(code).into())
             }
             Some(RequestFault::Twice(delay)) if !write.is_duplicate => {
                 let duplicate = InFlightWrite {
@@ -343,7 +344,7 @@ impl Simulation {
     /// Executes a write against the fake cluster, and returns its actual outcome.
     fn apply_write(&mut self, write: &InFlightWrite) -> Outcome {
         let fleet = self.setup.fleet.clone();
-        let outcome = self.world.execute(&fleet, &write.request);
+        let outcome = self.world.submit(&fleet, &write.request);
         if matches!(outcome, Outcome::Done { .. }) {
             *self
                 .report

@@ -5,8 +5,9 @@ use super::{Simulation, network::ScheduledEvent};
 use crate::invariants::Fact;
 use evenkeel::{
     core::{
-        Controller, Input, RequestId, Span, Time,
-        input::{DesiredChange, WatchEvent},
+        Controller, RequestId, Span, Time,
+        input::DesiredChange,
+        observed::{Input, WatchEvent},
     },
     fake::{WatchId, World},
     port::{Lease, LeaseError},
@@ -67,7 +68,7 @@ impl Process {
 
     /// Passes an input to the controller. `at` is a time on the local clock.
     pub fn handle(&mut self, at: Time, input: Input) {
-        self.controller.handle(at, input);
+        self.controller.observe(at, input);
         self.wake = wake_time(&self.controller, self.started);
     }
 

@@ -8,8 +8,9 @@ use super::{
 use crate::test_case::{RequestFault, Verb};
 use evenkeel::{
     core::{
-        Input, Name, RequestId, Revision, Span, Time,
-        input::{Failure, WatchEnd, WatchEvent},
+        Name, RequestId, Revision, Span, Time,
+        input::Failure,
+        observed::{Input, WatchEnd, WatchEvent},
     },
     port::ListParams,
 };
@@ -63,7 +64,7 @@ impl Simulation {
         let mut outcome = match failure_for(fault) {
             _ if is_down => Err(Failure::Unreachable),
             Some(failure) => Err(failure),
-            None => self.world.listing(&fleet, options),
+            None => self.world.list_pods(&fleet, options),
         };
         let Some(index) = self.process_index(process) else {
             return;
@@ -79,7 +80,7 @@ impl Simulation {
             // detect that with.
             if !is_first && let Some(behind) = self.network.list_stale.take() {
                 let revision = self.world.revision().saturating_sub(u64::from(behind));
-                if let Some(older) = self.world.listing_at(&fleet, options, revision) {
+                if let Some(older) = self.world.list_pods_at(&fleet, options, revision) {
                     *listing = older;
                 }
             }
@@ -101,7 +102,7 @@ impl Simulation {
             Input::Listed {
                 request,
                 started: requested_at,
-                outcome,
+                outcome: outcome.map_err(Into::into),
             },
         );
     }
@@ -129,9 +130,9 @@ impl Simulation {
     ) {
         let fleet = self.setup.fleet.clone();
         let opened = match failure_for(fault) {
-            _ if self.is_network_down() => Err(WatchEnd::Failed(Failure::Unreachable)),
-            Some(failure) => Err(WatchEnd::Failed(failure)),
-            None => self.world.watch_open(&fleet, from),
+            _ if self.is_network_down() => Err(WatchEnd::Failed(Failure::Unreachable.into())),
+            Some(failure) => Err(WatchEnd::Failed(failure.into())),
+            None => self.world.open_pod_watch(&fleet, from),
         };
         let Some(index) = self.process_index(process) else {
             return;
@@ -194,7 +195,7 @@ impl Simulation {
             let open: Vec<RequestId> = self.processes[index].watches.keys().copied().collect();
             for request in open {
                 while let Some(watch) = self.processes[index].watches.get(&request)
-                    && let Some(event) = self.world.watch_poll(&fleet, watch.id)
+                    && let Some(event) = self.world.next_watch_event(&fleet, watch.id)
                 {
                     self.schedule_watch_event(index, request, event);
                 }

@@ -3,8 +3,8 @@
 use crate::run::running_fleet::Event;
 use evenkeel::core::{
     ActionId, Span, Status,
-    encoded::PodFlag,
     input::Outcome,
+    observed::Conditions,
     output::{Action, Notice},
     plan::{Finding, GroupStatus, Unmet},
 };
@@ -45,7 +45,9 @@ impl Tally {
             Event::Answer { id, outcome } => {
                 let done = match outcome {
                     // A pod whose labels were changed at admission was created nevertheless.
-                    Outcome::Exists(Some(pod)) => pod.has(PodFlag::LabelsChanged),
+                    Outcome::Exists(Some(pod)) => {
+                        Conditions::from(pod.waiting.clone()).labels_changed
+                    }
                     _ => matches!(outcome, Outcome::Done { .. }),
                 };
                 match self.in_flight.remove(id).filter(|_| done) {

@@ -11,9 +11,10 @@ use crate::{
 use async_trait::async_trait;
 use evenkeel_core::{
     Name, Revision, Uid,
-    input::{Failure, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
+    input::{self, Failure},
+    observed::{Error, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
-use futures::stream::BoxStream;
+use futures::{StreamExt as _, stream::BoxStream};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::timeout;
 
@@ -74,21 +75,13 @@ impl Cluster for SharedCluster {
         self.direct.place()
     }
 
-    async fn list(&self, options: ListParams) -> Result<Listing, Failure> {
-        self.list_within(options, Duration::MAX).await
-    }
-
-    async fn list_within(
-        &self,
-        options: ListParams,
-        timeout: Duration,
-    ) -> Result<Listing, Failure> {
+    async fn list_pods(&self, options: ListParams, timeout: Duration) -> Result<Listing, Error> {
         // A list must be fresh (SEE-5), so it is never served from the shared watch.
         let _permit = self.shared.lists.acquire().await;
-        self.direct.list_within(options, timeout).await
+        self.direct.list_pods(options, timeout).await
     }
 
-    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
         self.shared.pods.subscribe(&self.direct, from).await
     }
 
@@ -96,8 +89,8 @@ impl Cluster for SharedCluster {
         self.direct.ready().await;
     }
 
-    async fn execute(&self, request: Request) -> Outcome {
-        self.in_turn(self.direct.execute(request)).await
+    async fn submit(&self, request: Request) -> Outcome {
+        self.in_turn(self.direct.submit(request)).await
     }
 
     async fn resize_of(&self, pod: &str, limit: u64) -> Option<(Name, u64)> {
@@ -109,9 +102,9 @@ impl Cluster for SharedCluster {
         pod: &str,
         uid: &Uid,
         annotations: &[(&'static str, Option<&'static str>)],
-    ) -> Outcome {
-        self.in_turn(self.direct.annotate(pod, uid, annotations))
-            .await
+    ) -> input::Outcome {
+        let write = async { self.direct.annotate(pod, uid, annotations).await.into() };
+        self.in_turn(write).await.into()
     }
 
     async fn has_karpenter(&self) -> bool {
@@ -174,5 +167,28 @@ impl Cluster for SharedCluster {
 
     fn calls(&self) -> BTreeMap<&'static str, u64> {
         self.direct.calls()
+    }
+
+    async fn list(&self, options: ListParams) -> Result<input::Listing, Failure> {
+        Ok(self.list_pods(options, Duration::MAX).await?.into())
+    }
+
+    async fn list_within(
+        &self,
+        options: ListParams,
+        timeout: Duration,
+    ) -> Result<input::Listing, Failure> {
+        Ok(self.list_pods(options, timeout).await?.into())
+    }
+
+    async fn watch(
+        &self,
+        from: Revision,
+    ) -> Result<BoxStream<'static, input::WatchEvent>, input::WatchEnd> {
+        Ok(self.watch_pods(from).await?.map(Into::into).boxed())
+    }
+
+    async fn execute(&self, request: Request) -> input::Outcome {
+        self.submit(request).await.into()
     }
 }

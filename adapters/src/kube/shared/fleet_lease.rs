@@ -10,10 +10,7 @@ use crate::{
     lock::lock,
     port::{Cluster, Lease, LeaseError, LeaseRequest, LeaseSpec},
 };
-use evenkeel_core::{
-    Uid,
-    input::{Failure, Outcome},
-};
+use evenkeel_core::{Uid, input::Failure, observed::Outcome};
 use serde_json::json;
 use std::sync::Mutex;
 use tokio::sync::Semaphore;

@@ -10,10 +10,7 @@ use crate::{
     },
 };
 use bytes::Bytes;
-use evenkeel_core::{
-    Revision,
-    input::{Failure, WatchEnd},
-};
+use evenkeel_core::{Revision, input::Failure, observed::WatchEnd};
 use http::Method;
 use kube::client::Body;
 use serde::de::DeserializeOwned;
@@ -150,8 +147,8 @@ impl RawWatch {
                 lines: Lines::default(),
             }),
             Ok(Err(RequestError::Refused(refused))) => Err(decode::gone(&refused)),
-            Ok(Err(error)) => Err(WatchEnd::Failed(error.failure())),
-            Err(_) => Err(WatchEnd::Failed(Failure::TimedOut)),
+            Ok(Err(error)) => Err(WatchEnd::Failed(error.failure().into())),
+            Err(_) => Err(WatchEnd::Failed(Failure::TimedOut.into())),
         }
     }
 
@@ -167,7 +164,7 @@ impl RawWatch {
                 return Err(WatchEnd::Closed);
             };
             let pushed = self.lines.push(&chunk);
-            pushed.map_err(|_| WatchEnd::Failed(Failure::Undecodable))?;
+            pushed.map_err(|_| WatchEnd::Failed(Failure::Undecodable.into()))?;
         }
     }
 

@@ -2,7 +2,7 @@
 //! its own label selector would deliver. It performs no I/O.
 
 use crate::api::labels;
-use evenkeel_core::{Revision, input::WatchEnd};
+use evenkeel_core::{Revision, observed::WatchEnd};
 use serde::Deserialize;
 use serde_json::Value;
 use std::{

@@ -17,7 +17,8 @@ use crate::{
 };
 use evenkeel_core::{
     Revision,
-    input::{Failure, WatchEnd, WatchEvent},
+    input::Failure,
+    observed::{WatchEnd, WatchEvent},
 };
 use futures::stream::{self, BoxStream, StreamExt};
 use std::{
@@ -174,7 +175,7 @@ impl Session {
             if !router.as_mut().is_some_and(|router| router.route(&line)) {
                 return match decode::event(&line, "", watch.clock().now(), &mut Known::default()) {
                     WatchEvent::Ended(end) => end,
-                    _ => WatchEnd::Failed(Failure::Undecodable),
+                    _ => WatchEnd::Failed(Failure::Undecodable.into()),
                 };
             }
         }

@@ -8,7 +8,9 @@ use crate::{
         CLAIM_PATH, ClaimMount, Extras, PodContext, PodTemplate, Templates, claim_manifest,
     },
 };
-use evenkeel_core::{Config, Controller, ExecutorId, Group, Name, input::Refusal, output::Action};
+use evenkeel_core::{
+    Config, Controller, ExecutorId, Group, Name, observed::Refusal, output::Action,
+};
 use std::{
     collections::BTreeMap,
     panic::{AssertUnwindSafe, catch_unwind},

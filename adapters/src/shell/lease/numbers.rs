@@ -7,7 +7,7 @@
 //! the fleet ends, containing only this data.
 
 use crate::{lock::lock, port::NUMBERS_ANNOTATION};
-use evenkeel_core::{ExecutorId, input::Refusal};
+use evenkeel_core::{ExecutorId, observed::Refusal};
 use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeMap,

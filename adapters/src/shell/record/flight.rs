@@ -2,9 +2,10 @@
 
 use super::buffer::RecordBuffer;
 use evenkeel_core::{
-    Config, Controller, Group, Input, Output, Time,
+    Config, Controller, Group, Output, Time,
     config::GroupConfig,
-    flight::{Difference, FORMAT, Head, Replay, Step},
+    flight::{Difference, Entry, FORMAT, Head, Replay},
+    observed::Input,
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -259,7 +260,7 @@ struct ConfigChanges {
 
 impl<R: BufRead> Iterator for Steps<R> {
     /// The line number and the step.
-    type Item = Result<(u64, Step), ReplayError>;
+    type Item = Result<(u64, Entry), ReplayError>;
 
     fn next(&mut self) -> Option<Self::Item> {
         let (line, text) = self.lines.next()?;
@@ -304,7 +305,7 @@ pub fn replay(record: impl BufRead) -> Result<Replayed, ReplayError> {
             replay.reconfigure(config.clone());
         }
         replay.configure(steps.knobs());
-        if let Err(difference) = replay.step(&step) {
+        if let Err(difference) = replay.apply(&step) {
             let difference = Box::new(difference);
             return Err(ReplayError::Differs { line, difference });
         }

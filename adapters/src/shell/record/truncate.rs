@@ -3,7 +3,7 @@
 
 use evenkeel_core::{
     Name,
-    input::{Input, Outcome, Refusal},
+    observed::{Input, Outcome, Refusal},
 };
 
 /// Maximum message length. Normal messages from Kubernetes and policy engines are shorter.
@@ -15,7 +15,7 @@ pub(in crate::shell) fn truncate_refusal(input: &mut Input) {
         outcome:
             Outcome::Refused(
                 Refusal::Quota(message)
-                | Refusal::NotPermitted(message)
+                | Refusal::NotPermitted(_, message)
                 | Refusal::Forbidden(message)
                 | Refusal::Invalid(message),
             ),

@@ -17,8 +17,8 @@ use crate::{
 };
 use evenkeel_core::{
     ActionId, ExecutorId, Group, Name, Snapshot, Span, Status, Time, Uid,
-    encoded::ClusterMetric,
-    input::{Failure, Input, Outcome, Refusal},
+    input::Failure,
+    observed::{ClusterMetric, Input, Outcome, Refusal, Report},
     output::{Action, Cause, Notice},
     plan::{Class, GroupStatus, Unmet},
 };
@@ -533,8 +533,8 @@ impl Monitor {
         // Resend the flag on every read, because a pod update may have cleared it in the core. The
         // core ignores duplicates.
         if is_pulling || was_pulling {
-            let report = ClusterMetric::Pulling(is_pulling).report(executor);
-            let _ = inputs.send(Input::Engine(report).into());
+            let report = Report::Cluster(executor, ClusterMetric::Pulling(is_pulling));
+            let _ = inputs.send(Input::Report(report).into());
         }
         match reason {
             Some(found) => drop(state.from_events.insert(executor, found)),

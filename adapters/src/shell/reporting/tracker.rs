@@ -8,7 +8,8 @@ use crate::{
 };
 use evenkeel_core::{
     Controller, ExecutorId, Group, Name,
-    input::{Failure, Input, LeaseResult, Outcome, WatchEnd, WatchEvent},
+    input::{Failure, LeaseResult},
+    observed::{Input, Outcome, WatchEnd, WatchEvent},
 };
 use std::collections::BTreeMap;
 
@@ -61,10 +62,13 @@ impl DiagnosticTracker {
     /// differently, or has recovered.
     pub fn on_input(&mut self, input: &Input) -> Option<Diagnostic> {
         match input {
-            Input::Listed { outcome, .. } => self.update(Operation::List, outcome.as_ref().err()),
+            Input::Listed { outcome, .. } => self.update(
+                Operation::List,
+                outcome.as_ref().err().map(|error| &error.failure),
+            ),
             Input::Watched { event, .. } => match event {
-                WatchEvent::Ended(WatchEnd::Failed(failure)) => {
-                    self.update(Operation::Watch, Some(failure))
+                WatchEvent::Ended(WatchEnd::Failed(error)) => {
+                    self.update(Operation::Watch, Some(&error.failure))
                 }
                 WatchEvent::Ended(WatchEnd::Closed | WatchEnd::Expired) => None,
                 _ => self.update(Operation::Watch, None),
@@ -81,7 +85,7 @@ impl DiagnosticTracker {
             // Of the permissions that an action needs, only this read is not already reported as a
             // finding for the action's verb.
             Input::Answered { outcome, .. } => match outcome {
-                Outcome::Unclear(Failure::Forbidden) => {
+                Outcome::Unclear(error) if error.failure == Failure::Forbidden => {
                     self.update(Operation::ReadConflict, Some(&Failure::Forbidden))
                 }
                 Outcome::Exists(_) => self.update(Operation::ReadConflict, None),
@@ -152,7 +156,7 @@ mod tests {
             event: WatchEvent::Ended(end),
         };
         assert_eq!(tracker.on_input(&ended(WatchEnd::Closed)), None);
-        let failed = ended(WatchEnd::Failed(Failure::Unreachable));
+        let failed = ended(WatchEnd::Failed(Failure::Unreachable.into()));
         assert!(tracker.on_input(&failed).is_some());
         assert!(
             tracker.on_watch_opened().is_some(),

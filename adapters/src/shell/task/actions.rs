@@ -12,8 +12,9 @@ use crate::{
     template::Extras,
 };
 use evenkeel_core::{
-    ActionId, Input, Time,
-    input::{Failure, Outcome, Refusal},
+    ActionId, Time,
+    input::Failure,
+    observed::{Input, Outcome, Refusal},
     output::Action,
 };
 use tokio::{
@@ -113,7 +114,7 @@ impl Task {
                     let response = send_before_deadline(&clock, &*cluster, &pending, request);
                     let response = timeout_at(pending.deadline, response);
                     let outcome = clock.run_unless_suspended(response).await;
-                    outcome.unwrap_or(Outcome::Unclear(Failure::TimedOut))
+                    outcome.unwrap_or(Outcome::Unclear(Failure::TimedOut.into()))
                 }
             };
             match (attempt, &outcome) {
@@ -216,7 +217,7 @@ async fn send_before_deadline(
     }
     match clock.now() > not_after {
         true => Outcome::Refused(Refusal::TooLate),
-        false => cluster.execute(request).await,
+        false => cluster.submit(request).await,
     }
 }
 

@@ -2,14 +2,10 @@
 //! eviction message, and the core needs it as a number.
 
 use crate::api::quantity::Quantity;
-use evenkeel_core::{
-    Input,
-    encoded::ClusterMetric,
-    input::{EngineReport, PodView, WatchEvent},
-};
+use evenkeel_core::observed::{ClusterMetric, Input, PodView, Report, WatchEvent};
 
 /// Returns a disk limit report for each pod in `input` that was evicted for exceeding one.
-pub(in crate::shell) fn exceeded_limits(input: &Input) -> Vec<EngineReport> {
+pub(in crate::shell) fn exceeded_limits(input: &Input) -> Vec<Report> {
     let pods = match input {
         Input::Listed {
             outcome: Ok(listing),
@@ -26,11 +22,11 @@ pub(in crate::shell) fn exceeded_limits(input: &Input) -> Vec<EngineReport> {
 
 /// Parses an eviction message such as `… exceeds the limit "6Gi". `. Returns `None` if the message
 /// is about the total of several containers or about node disk pressure.
-fn exceeded_limit(pod: &PodView) -> Option<EngineReport> {
+fn exceeded_limit(pod: &PodView) -> Option<Report> {
     let evicted = pod.reason.as_deref() == Some("Evicted");
     let (_, rest) = pod.message.as_deref()?.split_once("limit \"")?;
     let (amount, _) = rest.split_once('"').filter(|_| evicted)?;
     let executor = pod.labels.executor.as_deref()?.parse().ok()?;
     let bytes = amount.parse::<Quantity>().ok()?.bytes()?;
-    Some(ClusterMetric::DiskLimit(bytes).report(executor))
+    Some(Report::Cluster(executor, ClusterMetric::DiskLimit(bytes)))
 }

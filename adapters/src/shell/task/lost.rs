@@ -4,8 +4,9 @@
 
 use crate::shell::task::TaskResult;
 use evenkeel_core::{
-    ExecutorId, Input, Name,
+    ExecutorId, Name,
     input::{DesiredChange, KillReason},
+    observed::Input,
 };
 use std::{
     collections::{BTreeMap, btree_map::Entry},

@@ -2,7 +2,8 @@
 
 use crate::shell::{Closed, Flight};
 use evenkeel_core::{
-    Config, Details, ExecutorId, Group, Input, Name, Snapshot, Status, config::GroupConfig,
+    Config, Details, ExecutorId, Group, Name, Snapshot, Status, config::GroupConfig,
+    observed::Input,
 };
 use std::{sync::Arc, time::Duration};
 use tokio::sync::{mpsc, oneshot};

@@ -35,12 +35,10 @@ use crate::{
     template::{Template, spreads_over_zones},
 };
 use evenkeel_core::{
-    Config, Controller, Details, ExecutorId, Group, Input, Name, Output, RequestId, Revision, Span,
+    Config, Controller, Details, ExecutorId, Group, Name, Output, RequestId, Revision, Span,
     Status, Time,
-    encoded::{ClusterMetric, ZoneId},
-    input::{
-        DesiredChange, EngineReport, Failure, LeaseResult, Outcome, Shutdown, WatchEnd, WatchEvent,
-    },
+    input::{DesiredChange, EngineReport, Failure, LeaseResult, Shutdown},
+    observed::{ClusterMetric, Input, Outcome, Report, WatchEnd, WatchEvent, ZoneId},
     output::{Action, Cause, LeaseOperation, Notice},
 };
 use futures::StreamExt;
@@ -268,7 +266,7 @@ impl Task {
         // Failed replies are ignored, because the caller may have stopped waiting.
         match message {
             Message::Input(input) => {
-                if let Input::Engine(EngineReport::Registered(executor)) = &input {
+                if let Input::Report(Report::Engine(EngineReport::Registered(executor))) = &input {
                     self.lost.cancel(*executor);
                 }
                 if let Input::Listed {
@@ -339,7 +337,7 @@ impl Task {
         truncate_refusal(&mut input);
         self.filter_pool_pods(&mut input);
         for report in disk::exceeded_limits(&input) {
-            if self.handle_input(Input::Engine(report)) {
+            if self.handle_input(Input::Report(report)) {
                 return true;
             }
         }
@@ -349,7 +347,7 @@ impl Task {
             tracing::debug!(id = action.0, ?outcome, "action completed");
             self.pending_reasons.on_action_completed(*action, outcome);
             if self.emit_actions {
-                let (id, outcome) = (*action, outcome.clone());
+                let (id, outcome) = (*action, outcome.clone().into());
                 self.emit(Event::Answer { id, outcome });
             }
         }
@@ -359,7 +357,7 @@ impl Task {
         let recorded_input = self.recorder.is_enabled().then(|| input.clone());
         let is_running = |controller: &Controller| controller.desired().shutdown.is_none();
         let may_idle_out = !matches!(input, Input::Desired(_)) && is_running(&self.controller);
-        self.controller.handle(at, input);
+        self.controller.observe(at, input);
         self.clean_up_pool_pods_at_shutdown();
         let details_changed = self.store_details();
         if may_idle_out && !is_running(&self.controller) {
@@ -528,8 +526,8 @@ impl Task {
             && let Some(zone) = self.cluster.zone_of(node)
             && self.zones.insert(node.clone(), zone.clone()) != Some(zone.clone())
         {
-            let report = ClusterMetric::Zone(ZoneId::of(&zone)).report(*executor);
-            let _ = self.inputs.send(Input::Engine(report).into());
+            let report = Report::Cluster(*executor, ClusterMetric::Zone(ZoneId::of(&zone)));
+            let _ = self.inputs.send(Input::Report(report).into());
         }
     }
 
@@ -542,7 +540,7 @@ impl Task {
         let (cluster, inputs) = (self.cluster.clone(), self.inputs.clone());
         let time_limit = self.request_timeout();
         let task = self.tasks.spawn(async move {
-            let outcome = cluster.list_within(options, time_limit).await;
+            let outcome = cluster.list_pods(options, time_limit).await;
             let listed = Input::Listed {
                 request,
                 started,
@@ -616,8 +614,8 @@ async fn forward_watch(
     time_limit: Duration,
     inputs: &mpsc::UnboundedSender<Message>,
 ) -> WatchEnd {
-    let opened = timeout(time_limit, cluster.watch(from)).await;
-    let mut events = match opened.unwrap_or(Err(WatchEnd::Failed(Failure::TimedOut))) {
+    let opened = timeout(time_limit, cluster.watch_pods(from)).await;
+    let mut events = match opened.unwrap_or(Err(WatchEnd::Failed(Failure::TimedOut.into()))) {
         Ok(events) => events,
         Err(end) => return end,
     };

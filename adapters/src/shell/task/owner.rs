@@ -13,8 +13,8 @@ use crate::shell::{
 use crate::{lock::lock, meaning};
 use evenkeel_core::{
     details::Problem,
-    encoded::Denial,
-    input::{Failure, Refusal},
+    input::Failure,
+    observed::{Denial, Refusal},
     output::Action,
 };
 use std::time::Duration;
@@ -201,9 +201,9 @@ impl Task {
     /// new objects immediately.
     pub(in crate::shell) fn check_owner_exists(&self, action: &Action) -> Result<(), Refusal> {
         match (&self.owner_state.problem, action) {
-            (Some(problem), Action::Create { .. } | Action::CreateClaim { .. }) => {
-                Err(Denial::OwnerMissing.refusal(&meaning::problem(problem).0))
-            }
+            (Some(problem), Action::Create { .. } | Action::CreateClaim { .. }) => Err(
+                Refusal::NotPermitted(Denial::OwnerMissing, meaning::problem(problem).0.into()),
+            ),
             _ => Ok(()),
         }
     }

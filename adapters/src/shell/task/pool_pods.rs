@@ -14,8 +14,9 @@ use crate::{
     port::{Cluster, Request},
 };
 use evenkeel_core::{
-    ExecutorId, Input, Name, Uid, ends,
-    input::{ContainerView, Outcome, PodView, Shutdown, WatchEvent},
+    ExecutorId, Name, Uid, ends,
+    input::{ContainerView, Shutdown},
+    observed::{Input, Outcome, PodView, WatchEvent},
     output::Action,
     plan::Class,
 };
@@ -262,8 +263,8 @@ impl Task {
 
 async fn send_cleanup(cluster: Arc<dyn Cluster>, request: Request, time_limit: Duration) {
     for attempt in 0..CLEANUP_ATTEMPTS {
-        let outcome = timeout(time_limit, cluster.execute(request.clone())).await;
-        if let Ok(Outcome::Done { .. } | Outcome::Absent | Outcome::Changed) = outcome {
+        let outcome = timeout(time_limit, cluster.submit(request.clone())).await;
+        if let Ok(Outcome::Done { .. } | Outcome::Absent | Outcome::Conflict) = outcome {
             return;
         }
         sleep(Duration::from_secs(1 << attempt)).await;

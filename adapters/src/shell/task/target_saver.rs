@@ -7,7 +7,10 @@
 
 use super::{Lease, Task, TaskResult};
 use crate::{lock::lock, shell::lease::saved_targets::SavedTargets};
-use evenkeel_core::input::{LeaseResult, Listing, Phase, PodView};
+use evenkeel_core::{
+    input::{LeaseResult, Phase},
+    observed::{Listing, PodView},
+};
 use tokio::sync::oneshot;
 
 /// The progress of saving the targets.

@@ -18,7 +18,8 @@ pub(crate) use self::{
 
 use crate::{
     config::{Config, EngineMode},
-    input::{Grant, MemoryView, PodView},
+    input::{Grant, MemoryView},
+    observed::{ClusterMetric, PodView},
     plan::Class,
     types::{Group, Moment, Name, Revision, Stamp, Time, Uid},
 };
@@ -124,6 +125,9 @@ pub(crate) struct Idle {
 pub(crate) struct Extra {
     pub metrics: BTreeMap<Name, i64>,
     pub memory: Option<MemoryView>,
+    /// MORE: the pod's own disk limit that the executor exceeded, in bytes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disk_limit: Option<u64>,
     /// SIZE: whether resizing is disabled, because the node cannot grant more memory or the server
     /// refused a resize.
     pub no_resize: bool,
@@ -308,6 +312,8 @@ pub(crate) struct EarlyRegistration {
     pub idle: Option<Idle>,
     pub disrupted: Option<(Disruption, Option<Time>)>,
     pub metrics: BTreeMap<Name, i64>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub cluster_metrics: Vec<ClusterMetric>,
     /// A release or kill that the engine has requested.
     #[serde(rename = "then")]
     pub deferred: Option<DeferredRequest>,

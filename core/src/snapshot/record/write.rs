@@ -3,7 +3,7 @@
 use super::{Executor, Lifecycle, Pod, StartDeadline};
 use crate::{
     config::Config,
-    input::{Outcome, Refusal},
+    observed::{Outcome, Refusal},
     snapshot::limiter::{INITIAL_RETRY_DELAY, retry_delay},
     types::{ActionId, Revision, Time},
 };

@@ -1,8 +1,8 @@
 //! One-line descriptions of controller inputs for the scenario trace.
 
 use evenkeel::core::{
-    Input,
-    input::{LeaseResult, Outcome, PodView, WatchEvent},
+    input::LeaseResult,
+    observed::{Input, Outcome, PodView, WatchEvent},
 };
 use serde::Serialize;
 
@@ -21,7 +21,7 @@ pub(super) fn describe_input(input: &Input) -> String {
         Input::Wake => "time has passed".to_owned(),
         Input::Relist => "relist requested".to_owned(),
         Input::Desired(_) => "engine changed the desired state".to_owned(),
-        Input::Engine(report) => format!("engine: {report:?}"),
+        Input::Report(report) => format!("report: {report:?}"),
         Input::Lease(event) => match event {
             LeaseResult::Held { incarnation, .. } => {
                 format!("lease: held, incarnation {incarnation}")
@@ -36,9 +36,9 @@ pub(super) fn describe_input(input: &Input) -> String {
             format!("listed at {}: [{}]", listing.revision, names.join(", "))
         }
         Input::Listed {
-            outcome: Err(failure),
+            outcome: Err(error),
             ..
-        } => format!("list failed: {failure:?}"),
+        } => format!("list failed: {:?}", error.failure),
         Input::Watched { event, .. } => match event {
             WatchEvent::Seen(view) => {
                 format!(
@@ -54,6 +54,7 @@ pub(super) fn describe_input(input: &Input) -> String {
         Input::Answered { action, outcome } => {
             format!("action {} result: {}", action.0, describe_outcome(outcome))
         }
+        other => format!("{other:?}"),
     }
 }
 
@@ -72,8 +73,9 @@ fn describe_outcome(outcome: &Outcome) -> String {
         Outcome::Exists(Some(_)) => "already exists".to_owned(),
         Outcome::Exists(None) => "already existed, but has since been deleted".to_owned(),
         Outcome::Absent => "not found".to_owned(),
-        Outcome::Changed => "conflict".to_owned(),
+        Outcome::Conflict => "conflict".to_owned(),
         Outcome::Refused(refusal) => format!("refused, {refusal:?}"),
-        Outcome::Unclear(failure) => format!("unclear, {failure:?}"),
+        Outcome::Unclear(error) => format!("unclear, {:?}", error.failure),
+        other => format!("{other:?}"),
     }
 }

@@ -13,9 +13,9 @@ use super::{
 };
 use crate::invariants::properties;
 use evenkeel::core::{
-    ActionId, Config, Controller, ExecutorId, Group, Input, Name, Output, RequestId, Revision,
-    Span, Time,
-    input::{Checkpoint, LeaseResult, Listing, MemoryView, PodView, WatchEvent},
+    ActionId, Config, Controller, ExecutorId, Group, Name, Output, RequestId, Revision, Span, Time,
+    input::{Checkpoint, LeaseResult, MemoryView},
+    observed::{Input, Listing, PodView, WatchEvent},
     output::{Action, LeaseOperation, Notice},
 };
 use serde::Serialize;
@@ -200,7 +200,7 @@ impl Harness {
 
     fn handle(&mut self, at: Time, input: Input) {
         let last = cfg!(debug_assertions).then(|| input.clone());
-        self.controller.handle(at, input);
+        self.controller.observe(at, input);
         if let Some(last) = last {
             assert_eq!(
                 properties::check_all(&self.controller, &last),
@@ -290,7 +290,7 @@ impl Harness {
     }
 
     /// Ends the watch, if one is open.
-    pub fn end_watch(&mut self, end: evenkeel::core::input::WatchEnd) -> Result<(), Livelock> {
+    pub fn end_watch(&mut self, end: evenkeel::core::observed::WatchEnd) -> Result<(), Livelock> {
         match self.watch.take() {
             Some(request) => {
                 let event = WatchEvent::Ended(end);
@@ -332,15 +332,12 @@ impl Harness {
         } else {
             Vec::new()
         };
+        let mut listing = Listing::new(revision, pods);
+        listing.claims = claims;
         self.send_and_settle(Input::Listed {
             request: pending.request,
             started: started.unwrap_or_else(|| pending.at.max(self.local_time())),
-            outcome: Ok(Listing {
-                revision,
-                pods,
-                claims,
-                undecodable: Vec::new(),
-            }),
+            outcome: Ok(listing),
         })
     }
 
@@ -402,7 +399,7 @@ impl Harness {
                     self.responses.push_back(Input::Listed {
                         request,
                         started: at,
-                        outcome: Err(failure),
+                        outcome: Err(failure.into()),
                     });
                 }
             }

@@ -7,9 +7,9 @@ use crate::check::{
 };
 use evenkeel::api::{labels, stored};
 use evenkeel::core::{
-    ActionId, ExecutorId, Group, Input,
-    encoded::Denial,
-    input::{ClaimView, Failure, Labels, Outcome, PodView, Refusal},
+    ActionId, ExecutorId, Group,
+    input::{ClaimView, Failure, Labels},
+    observed::{Denial, Input, Outcome, PodView, Refusal},
     output::Action,
 };
 
@@ -70,10 +70,10 @@ impl Harness {
             Answer::Ok => self.apply_action(action),
             Answer::Lost => {
                 self.apply_action(action);
-                Outcome::Unclear(Failure::TimedOut)
+                Outcome::Unclear(Failure::TimedOut.into())
             }
-            Answer::Timeout | Answer::Silence => Outcome::Unclear(Failure::TimedOut),
-            Answer::ServerError => Outcome::Unclear(Failure::Server(500)),
+            Answer::Timeout | Answer::Silence => Outcome::Unclear(Failure::TimedOut.into()),
+            Answer::ServerError => Outcome::Unclear(Failure::Server(500).into()),
             Answer::Exists => match action {
                 Action::Create { .. } => {
                     self.apply_action(action);
@@ -90,7 +90,7 @@ impl Harness {
                     Outcome::Exists(Some(Box::new(view)))
                 }
                 Action::CreateClaim { .. } => Outcome::Exists(None),
-                _ => Outcome::Changed,
+                _ => Outcome::Conflict,
             },
             Answer::LabelsRemoved => match action {
                 Action::Create { executor, .. } => {
@@ -108,13 +108,17 @@ impl Harness {
             },
             Answer::Conflict => match action {
                 Action::Create { .. } => refused(Refusal::QuotaRace),
-                _ => Outcome::Changed,
+                _ => Outcome::Conflict,
             },
             Answer::Quota => refused(Refusal::Quota("exceeded quota".into())),
             Answer::Webhook => refused(Refusal::NotPermitted(
+                Denial::WebhookFailing,
                 "failed calling webhook \"by the story\"".into(),
             )),
-            Answer::ClassMissing => refused(Denial::PriorityClassMissing.refusal("no such class")),
+            Answer::ClassMissing => refused(Refusal::NotPermitted(
+                Denial::PriorityClassMissing,
+                "no such class".into(),
+            )),
             Answer::QuotaConflict => refused(Refusal::QuotaRace),
             Answer::Terminating => refused(Refusal::NamespaceGone),
             Answer::Forbidden => refused(Refusal::Forbidden("forbidden by the story".into())),
@@ -222,7 +226,7 @@ impl Harness {
         let Action::Create { executor, .. } = action else {
             return Outcome::Exists(None);
         };
-        let view = current_pod_view(&self.cluster, *executor, action);
+        let mut view = current_pod_view(&self.cluster, *executor, action);
         let revision = match self
             .cluster
             .pods
@@ -237,11 +241,8 @@ impl Harness {
             .pods
             .get(executor)
             .map_or(0, |record| self.now.since(record.created_at).0);
-        Outcome::Exists(Some(Box::new(PodView {
-            revision,
-            age_ms,
-            ..view
-        })))
+        (view.revision, view.age_ms) = (revision, age_ms);
+        Outcome::Exists(Some(Box::new(view)))
     }
 
     pub(super) fn take_list_failure(&mut self) -> Option<Failure> {

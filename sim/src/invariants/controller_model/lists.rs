@@ -6,7 +6,7 @@ use super::{ControllerModel, ObservedVia};
 use crate::invariants::termination::{End, InjectedTerminations};
 use evenkeel::core::{
     Time, Uid,
-    input::{Listing, PodView},
+    observed::{Listing, PodView},
 };
 use std::collections::BTreeSet;
 

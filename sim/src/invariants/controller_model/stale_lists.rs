@@ -1,7 +1,7 @@
 //! SEE-2: tracks lists that are older than the known state, and decides when two of them indicate
 //! that the cluster was rolled back.
 
-use evenkeel::core::{Revision, Span, Time, Uid, input::Listing};
+use evenkeel::core::{Revision, Span, Time, Uid, observed::Listing};
 use serde::Serialize;
 use std::collections::BTreeSet;
 

@@ -91,7 +91,7 @@ pub(super) async fn wrong_uid_returns_changed(stage: &dyn Stage) {
     create_pod(stage, 1).await;
     assert_eq!(
         delete(stage, 1, Some(&unknown_uid()), None).await,
-        Outcome::Changed
+        Outcome::Conflict
     );
     assert_eq!(list(stage).await.pods[0].deleting, None);
 }
@@ -101,7 +101,7 @@ pub(super) async fn wrong_revision_returns_changed(stage: &dyn Stage) {
     stage.bind(&name(1), "node-a").await;
     assert_eq!(
         delete(stage, 1, Some(&uid), Some(revision)).await,
-        Outcome::Changed
+        Outcome::Conflict
     );
     assert_eq!(list(stage).await.pods[0].deleting, None);
 }
@@ -146,5 +146,8 @@ pub(super) async fn reused_name_is_a_different_pod(stage: &dyn Stage) {
     assert_eq!(watch.expect_seen().await.uid, first);
     assert_eq!(watch.expect_left().await.uid, first);
     assert_eq!(watch.expect_seen().await.uid, second);
-    assert_eq!(delete(stage, 1, Some(&first), None).await, Outcome::Changed);
+    assert_eq!(
+        delete(stage, 1, Some(&first), None).await,
+        Outcome::Conflict
+    );
 }

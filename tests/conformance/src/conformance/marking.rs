@@ -21,7 +21,7 @@ pub(super) async fn wrong_uid_returns_changed(stage: &dyn Stage) {
     create_pod(stage, 1).await;
     assert_eq!(
         mark_finished(stage, 1, &unknown_uid()).await,
-        Outcome::Changed
+        Outcome::Conflict
     );
     assert!(!list(stage).await.pods[0].labels.finished);
 }

@@ -132,7 +132,7 @@ pub(super) async fn resize_is_idempotent(stage: &dyn Stage) {
 pub(super) async fn wrong_uid_returns_changed(stage: &dyn Stage) {
     create_running(stage).await;
     let changed = resize(stage, &unknown_uid(), 2 * GI, 2 * GI).await;
-    assert_eq!(changed, Outcome::Changed);
+    assert_eq!(changed, Outcome::Conflict);
     assert_eq!(list(stage).await.pods[0].memory, memory_view(GI, GI, false));
 }
 

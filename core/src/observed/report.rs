@@ -1,0 +1,67 @@
+//! Reports about single executors, from the engine, from workers and from the cluster.
+
+use crate::{input::EngineReport, types::ExecutorId, work::WorkState};
+use serde::{Deserialize, Serialize};
+
+/// A report about one executor.
+#[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
+#[serde(from = "EngineReport", into = "EngineReport")]
+#[non_exhaustive]
+pub enum Report {
+    /// The engine's report.
+    Engine(EngineReport),
+    /// The executor's own report (WORK).
+    Work(WorkReport),
+    /// A value that was observed in the cluster for this executor.
+    Cluster(ExecutorId, ClusterMetric),
+}
+
+/// The report of a self-reporting worker that receives a reply (WORK).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct WorkReport {
+    /// The worker's id.
+    pub executor: ExecutorId,
+    /// The reported state.
+    pub state: WorkState,
+    /// The report's position among the worker's reports, if the worker numbers them.
+    pub sequence: Option<u64>,
+}
+
+impl WorkReport {
+    /// Creates a report.
+    #[must_use]
+    pub fn new(executor: ExecutorId, state: WorkState, sequence: Option<u64>) -> Self {
+        Self {
+            executor,
+            state,
+            sequence,
+        }
+    }
+}
+
+/// A value that the shell observes in the cluster and reports for one executor.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum ClusterMetric {
+    /// The zone of the executor's node (SHRINK-2).
+    Zone(ZoneId),
+    /// Whether the executor's image is being pulled, if its pod's status does not show it (GROW-6).
+    Pulling(bool),
+    /// The pod's own disk limit that the executor exceeded, in bytes (MORE).
+    DiskLimit(u64),
+}
+
+/// Identifies a zone by a hash of its name. The core only compares zones, so a collision would make
+/// it treat two zones as one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ZoneId(pub(crate) i64);
+
+impl ZoneId {
+    /// Returns the id of the zone with this name.
+    #[must_use]
+    pub fn of(zone: &str) -> Self {
+        let step = |hash: i64, byte: u8| hash.wrapping_mul(31).wrapping_add(byte.into());
+        Self(zone.bytes().fold(0, step))
+    }
+}
