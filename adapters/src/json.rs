@@ -7,8 +7,13 @@
 //! assert_eq!(json::notice(&Notice::Halted), serde_json::json!({"notice": "halted"}));
 //! ```
 
-use crate::status::GroupView;
-use evenkeel_core::{ActionId, ExecutorId, Status, ends, output::Action, output::Notice};
+use crate::{
+    shell::{Diagnostic, Trouble},
+    status::GroupView,
+};
+use evenkeel_core::{
+    ActionId, ExecutorId, Status, ends, input::Failure, output::Action, output::Notice,
+};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
@@ -67,6 +72,28 @@ pub fn action(id: ActionId, action: &Action) -> Value {
     action
 }
 
+/// Converts a warning to JSON. The key `trouble` holds its message, and `diagnostic` its kind. A
+/// warning about a cluster operation also has the keys `operation` and, if it fails, `error`.
+#[must_use]
+pub fn warning(warning: &Trouble) -> Value {
+    let mut value = json!({"trouble": warning.to_string()});
+    let Some(diagnostic) = warning.diagnostic() else {
+        return value;
+    };
+    value["diagnostic"] = diagnostic.name().into();
+    match diagnostic {
+        Diagnostic::OperationFailed { operation, failure } => {
+            value["operation"] = operation.name().into();
+            value["error"] = error_name(failure).into();
+        }
+        Diagnostic::OperationRecovered { operation } => {
+            value["operation"] = operation.name().into();
+        }
+        _ => {}
+    }
+    value
+}
+
 /// Converts the fleet's status to JSON. Groups have the same format as in the control API.
 #[must_use]
 pub fn status(status: &Status) -> Value {
@@ -83,6 +110,11 @@ pub(crate) fn variant_name(value: &impl Serialize) -> String {
         Value::Object(map) => map.into_iter().next().unwrap_or_default().0,
         other => other.to_string(),
     }
+}
+
+/// Returns the name that a kind of failure has in JSON, such as `timed_out`.
+pub(crate) fn error_name(failure: &Failure) -> String {
+    snake_case(&variant_name(failure))
 }
 
 fn to_json(value: &impl Serialize) -> Value {

@@ -55,6 +55,9 @@ pub struct FleetStatus {
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
     pub problems: Vec<ProblemView>,
+    /// The cluster operations that currently fail and are being retried. Omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub failing_operations: Vec<FailingOperation>,
     /// The nodes that are excluded for new executors after repeated failures, each with the time
     /// when the exclusion ends.
     #[serde(default)]
@@ -132,9 +135,99 @@ pub struct GroupView {
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
     pub reasons: Vec<ReasonView>,
+    /// Present if the group wants executors, has none, and none can start now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub blocked: Option<Blocked>,
+    /// Present if some executors are `evenkeel hire` processes that wait for their pool.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pool_wait: Option<PoolWait>,
     /// The usage of the group's executors so far, if usage is tracked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spent: Option<SpentView>,
+}
+
+/// Why no executor of a group can start.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct Blocked {
+    /// The reason's name, such as probe_failed or permission_denied. New versions may add names.
+    #[cfg_attr(feature = "openapi", schema(value_type = String))]
+    pub reason: BlockedReason,
+    /// A human-readable explanation, with the cluster's error if there is one.
+    pub message: String,
+    /// Whether waiting cannot help, because someone has to correct the cause.
+    pub permanent: bool,
+    /// When the backoff began, its latest probe ended, or the pool gave its current reason.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<u64>))]
+    pub since: Option<Time>,
+    /// The time of the next attempt, if it is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<u64>))]
+    pub until: Option<Time>,
+    /// During a backoff, the number of probes that have ended without becoming healthy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failed_probes: Option<u32>,
+}
+
+/// The reason of a [`Blocked`] group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum BlockedReason {
+    /// Executors failed to start, and the backoff's first probe has not been tried yet (FAIL-2).
+    Backoff,
+    /// The backoff's latest probe has ended without becoming healthy (FAIL-2).
+    ProbeFailed,
+    /// The failure budget is exhausted (FAIL-1). Permanent.
+    Halted,
+    /// The driver lacks the permission to create pods or claims (FAIL-3). Permanent.
+    PermissionDenied,
+    /// The driver lacks the permission to list or watch pods (LIVE-1). Permanent.
+    ListDenied,
+    /// The cluster is unreachable, or lists, creates or the lease fail with errors.
+    ClusterUnavailable,
+    /// A resource quota is exceeded (FAIL-3).
+    Quota,
+    /// Creates are held for another reason, which [`GroupView::reasons`] names (FAIL-3).
+    CreateRefused,
+    /// The fleet has used up its budget (COST) or its executor ids (GROW-3). Permanent.
+    LimitReached,
+    /// All executors wait for their pool.
+    PoolWait,
+    /// All executors wait for a pool that does not respond. This becomes permanent after 2 minutes,
+    /// or after 10 seconds if the pool has never responded.
+    PoolUnreachable,
+    /// A reason that a newer version has sent, and that this version does not know.
+    #[serde(other)]
+    Unknown,
+}
+
+/// The wait of a group's executors for their pool.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct PoolWait {
+    /// Why the oldest of them waits, such as busy or unreachable. New versions may add names.
+    pub reason: String,
+    /// A human-readable explanation.
+    pub message: String,
+    /// The number of executors that wait.
+    pub executors: u64,
+}
+
+/// A cluster operation that currently fails.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct FailingOperation {
+    /// The operation: list, watch, lease or read_conflict. New versions may add names.
+    pub operation: String,
+    /// The kind of error, such as forbidden or unreachable. New versions may add names.
+    pub error: String,
+    /// A human-readable description.
+    pub message: String,
 }
 
 /// Details of one reason why a group is below or above its target.
@@ -251,6 +344,8 @@ impl GroupView {
                 .iter()
                 .map(|(unmet, unfilled)| ReasonView::new(unmet.reason(), *unfilled))
                 .collect(),
+            blocked: None,
+            pool_wait: None,
             spent: None,
         }
     }
@@ -306,6 +401,23 @@ fn agree(reasons: &BTreeMap<Reason, Unfilled>, group: &GroupStatus) -> bool {
     totals
         .into_iter()
         .eq(expected.map(|(unmet, unfilled)| (*unmet, unfilled.executors)))
+}
+
+impl Blocked {
+    pub(crate) fn new(reason: BlockedReason, message: String) -> Self {
+        use BlockedReason::{Halted, LimitReached, ListDenied, PermissionDenied};
+        Self {
+            reason,
+            message,
+            permanent: matches!(
+                reason,
+                Halted | LimitReached | ListDenied | PermissionDenied
+            ),
+            since: None,
+            until: None,
+            failed_probes: None,
+        }
+    }
 }
 
 impl ReasonView {

@@ -4,6 +4,8 @@
 #[cfg(feature = "fake")]
 mod autoscale;
 #[cfg(feature = "fake")]
+mod blocked_on_fake;
+#[cfg(feature = "fake")]
 mod builder;
 #[cfg(all(feature = "fake", feature = "http"))]
 mod changes_over_http;

@@ -171,6 +171,77 @@ groups: {{hired: {{target: 1, inherit_env: all, command: ['{hire}', hire, warm, 
     assert_eq!(wait_for_exit(pool).0, 0);
 }
 
+/// Returns a fleet named `own`, whose executor hires from the pool `warm`.
+fn hiring_fleet() -> String {
+    let hire = env!("CARGO_BIN_EXE_evenkeel");
+    format!(
+        "fleet: own
+cluster: process
+config: {{engine: none, healthy_after: 100ms}}
+groups: {{hired: {{target: 1, inherit_env: all, command: ['{hire}', hire, warm, --wait-for-pool, --, 'exec sleep 1000']}}}}
+"
+    )
+}
+
+/// Waits until the group of `hiring_fleet` waits for `reason`, and returns the fleet's status.
+fn wait_for_pool_wait(machine: &Machine, reason: Option<&str>) -> serde_json::Value {
+    let args = ["status", "own", "--executors", "--format", "json"];
+    let status = machine.until(&args, |out| {
+        let status: serde_json::Value = out.parse().unwrap_or_default();
+        let group = &status["groups"]["hired"];
+        group["current"] == 1 && group["pool_wait"]["reason"].as_str() == reason
+    });
+    status.parse().expect("JSON")
+}
+
+#[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "adoption needs /proc")]
+fn wait_is_in_the_status_and_in_the_last_log_line() {
+    let machine = PoolMachine::new();
+    // Released Spark and Dask plugins take the reason from the last line of the log.
+    let wait_for_last_line = |prefix: &str| {
+        let last_line = |log: &str| log.lines().last().unwrap_or_default().to_owned();
+        let has_prefix = |log: &str| last_line(log).starts_with(prefix);
+        last_line(&machine.0.until(&["logs", "own", "1-1"], has_prefix))
+    };
+    let first = machine.0.spawn_fleet(&hiring_fleet(), "own");
+    let status = wait_for_pool_wait(&machine.0, Some("unreachable"));
+    let blocked = &status["groups"]["hired"]["blocked"];
+    assert_eq!(blocked["reason"], "pool_unreachable");
+    wait_for_last_line("waiting for an executor: cannot reach the pool");
+
+    let pool = machine
+        .0
+        .spawn_fleet(&POOL.replace("target: 1", "target: 0"), "warm");
+    wait_for_pool_wait(&machine.0, Some("empty"));
+    // A restarted driver learns of the wait again.
+    kill_and_wait(first);
+    let second = machine.0.spawn_fleet(&hiring_fleet(), "own");
+    let status = wait_for_pool_wait(&machine.0, Some("empty"));
+    let group = &status["groups"]["hired"];
+    let message = "the pool is scaled to 0 executors (place 1 in the queue)";
+    let expected = serde_json::json!({"reason": "empty", "message": message, "executors": 1});
+    assert_eq!(group["pool_wait"], expected);
+    assert_eq!(group["blocked"]["reason"], "pool_wait");
+    assert_eq!(group["blocked"]["permanent"], false);
+    assert_eq!(status["executors"][0]["waiting_for_pool"], true);
+    let line = wait_for_last_line("waiting for an executor: ");
+    assert_eq!(line, format!("waiting for an executor: {message}"));
+    let table = machine.0.run(&["status", "own"]).1;
+    assert_contains(
+        &table,
+        &format!("hired: 1 waiting for the pool: {message}."),
+    );
+
+    assert_eq!(machine.0.run(&["scale", "warm", "shells=1"]).0, 0);
+    wait_for_last_line("hired executor 1-1");
+    let status = wait_for_pool_wait(&machine.0, None);
+    assert!(status["groups"]["hired"]["blocked"].is_null(), "{status}");
+    drop(machine);
+    wait_for_exit(second);
+    wait_for_exit(pool);
+}
+
 #[test]
 fn user_token_works_until_removed_from_users_file() {
     let machine = PoolMachine::new();

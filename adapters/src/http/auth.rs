@@ -61,7 +61,7 @@ pub(super) enum Access {
 }
 
 /// The reports that an executor may send about itself.
-const REPORTS: [&str; 7] = [
+const REPORTS: [&str; 8] = [
     "registered",
     "idle",
     "busy",
@@ -69,6 +69,7 @@ const REPORTS: [&str; 7] = [
     "failed",
     "metrics",
     "work",
+    "pool-wait",
 ];
 
 /// The routes with which an executor of a pool waits to be hired.

@@ -47,6 +47,7 @@ pub(super) mod generated {
             executors::kill,
             executors::failed,
             executors::disrupted,
+            executors::pool_wait,
             executors::metrics,
             work::report,
             pool::standby,

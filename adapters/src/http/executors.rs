@@ -5,7 +5,7 @@ use super::{
     executor_ref::{PathParam, id, issued_id},
     problem::{StatusResult, no_content},
 };
-use crate::shell::Disruption;
+use crate::shell::{Disruption, HireReport};
 use axum::{
     Json,
     extract::{State, rejection::JsonRejection},
@@ -114,6 +114,46 @@ pub(super) async fn disrupted(
     let within = disrupted.within_ms.map(Duration::from_millis);
     let executor = id(&api, path)?;
     no_content(api.handle.disrupted(executor, disrupted.reason, within))
+}
+
+/// The state of an executor that hires from a pool.
+#[derive(Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub(super) struct PoolWaitReport {
+    /// The pool's name or URL.
+    pool: String,
+    /// Whether the pool has ever responded to this executor.
+    responded: bool,
+    /// Null once the pool has provided an executor.
+    wait: Option<PoolWaitCause>,
+}
+
+/// Why an executor waits for its pool.
+#[derive(Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+struct PoolWaitCause {
+    /// The reason in the pool's `waiting` notice, or `unreachable` if the pool does not respond.
+    reason: String,
+    /// A human-readable explanation.
+    message: String,
+}
+
+/// Report that an executor waits for its pool. The report expires after 30 seconds
+#[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/pool-wait", params(("id" = String, Path,)), request_body = PoolWaitReport, responses((status = 204))))]
+pub(super) async fn pool_wait(
+    State(api): State<Api>,
+    path: PathParam,
+    report: Result<Json<PoolWaitReport>, JsonRejection>,
+) -> StatusResult {
+    let (executor, Json(report)) = (id(&api, path)?, report?);
+    let report = HireReport {
+        pool: report.pool,
+        responded: report.responded,
+        wait: report.wait.map(|wait| (wait.reason, wait.message)),
+    };
+    no_content(api.handle.report_hire(executor, report).await)
 }
 
 /// Report an executor's metrics by name: `memory` in bytes, `tasks` completed so far, or any metric

@@ -158,6 +158,9 @@ struct Executor {
     /// The user who hired the executor from a pool.
     #[serde(skip_serializing_if = "Option::is_none")]
     hired_by: Option<String>,
+    /// Whether the executor is an `evenkeel hire` process that waits for its pool. Omitted if not.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    waiting_for_pool: Option<bool>,
 }
 
 /// All executors that currently exist.
@@ -174,6 +177,7 @@ pub(super) struct Executors {
 pub(super) async fn all(State(api): State<Api>) -> Result<Json<Executors>, Problem> {
     let snapshot = api.handle.snapshot().await?;
     let now = api.handle.now();
+    let waiting = api.handle.waiting_for_pool(&snapshot);
     let listed = snapshot.executors().filter_map(|(id, executor)| {
         Some(Executor {
             id: id.to_string(),
@@ -185,6 +189,7 @@ pub(super) async fn all(State(api): State<Api>) -> Result<Json<Executors>, Probl
             counting: executor.counts(),
             leaves_by: executor.leaves_by().map(Why::rule),
             hired_by: api.pool.read(|pool| Some(pool.hirer(id)?.to_string())),
+            waiting_for_pool: waiting.contains(&id).then_some(true),
         })
     });
     Ok(Json(Executors {

@@ -418,6 +418,7 @@ fn router(api: Api, auth: Arc<Auth>) -> Router {
         .route("/v1/executors/{id}/kill", post(executors::kill))
         .route("/v1/executors/{id}/failed", post(executors::failed))
         .route("/v1/executors/{id}/disrupted", post(executors::disrupted))
+        .route("/v1/executors/{id}/pool-wait", post(executors::pool_wait))
         .route("/v1/executors/{id}/metrics", post(executors::metrics))
         .route("/v1/executors/{id}/work", post(work::report))
         .route("/v1/executors/{id}/standby", post(pool::standby))

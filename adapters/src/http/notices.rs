@@ -100,7 +100,9 @@ impl NoticeBuffer {
         let mut notice = match event {
             Event::Notice(notice) => to_json::numbered_notice(notice, number),
             Event::Trouble(warning) => {
-                json!({"notice": "trouble", "trouble": warning.to_string()})
+                let mut notice = to_json::warning(warning);
+                notice["notice"] = "trouble".into();
+                notice
             }
             Event::Action { .. } | Event::Answer { .. } => return,
         };

@@ -159,6 +159,34 @@ pub enum Diagnostic {
     },
 }
 
+impl Diagnostic {
+    /// Returns the name that this kind of diagnostic has in JSON.
+    pub(crate) const fn name(&self) -> &'static str {
+        match self {
+            Self::OperationFailed { .. } => "operation_failed",
+            Self::OperationRecovered { .. } => "operation_recovered",
+            Self::StandingBy { .. } => "standing_by",
+            Self::TargetRestored { .. } => "target_restored",
+            Self::PodsRestricted => "pods_restricted",
+            Self::NodeExcluded { .. } => "node_excluded",
+            Self::ResourcesChanged { .. } => "resources_changed",
+            Self::FallbackInUse { .. } => "fallback_in_use",
+            Self::PrimaryTemplateInUse { .. } => "primary_template_in_use",
+            Self::GangReleased { .. } => "gang_released",
+            Self::ExecutorsPending { .. } => "executors_pending",
+            Self::ListEventsForbidden => "list_events_forbidden",
+            Self::IdleSuspended { .. } => "idle_suspended",
+            Self::IdleShutdown { .. } => "idle_shutdown",
+            Self::BudgetLow { .. } => "budget_low",
+            Self::BudgetExhausted { .. } => "budget_exhausted",
+            Self::OwnerMissing { .. } => "owner_missing",
+            Self::OwnerNotSet { .. } => "owner_not_set",
+            Self::OwnerRecreated { .. } => "owner_recreated",
+            Self::RecordingStopped { .. } => "recording_stopped",
+        }
+    }
+}
+
 /// A cluster operation that the controller retries until it succeeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
@@ -174,6 +202,16 @@ pub enum Operation {
 }
 
 impl Operation {
+    /// Returns the name that the operation has in JSON.
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::List => "list",
+            Self::Watch => "watch",
+            Self::Lease => "lease",
+            Self::ReadConflict => "read_conflict",
+        }
+    }
+
     /// Returns the description that messages and [`Warning::operation`] use.
     const fn description(self) -> &'static str {
         match self {

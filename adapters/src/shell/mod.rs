@@ -66,6 +66,8 @@ pub use record::{
 };
 pub use reporting::pending_reasons::{ReasonSummary, Reasons};
 #[cfg(feature = "http")]
+pub(crate) use reporting::pool_waits::HireReport;
+#[cfg(feature = "http")]
 pub(crate) use task::pool_pods::PodRetention;
 
 // Used by the simulator and the CLI. Engines do not need these.

@@ -31,7 +31,7 @@ impl Handle {
 
     /// Returns the groups of a recent `status` with their precise reasons and queued executors.
     /// Unlike [`fleet_status`](Self::fleet_status), this does not wait, and omits the cluster's
-    /// messages, costs and the numbers of busy and idle workers.
+    /// messages, blocks, pool waits, costs and the numbers of busy and idle workers.
     #[must_use]
     pub fn group_views(&self, status: &Status) -> BTreeMap<Group, GroupView> {
         let details = self.details.borrow().clone();
@@ -84,6 +84,33 @@ impl Handle {
             .map(|reason| reason.says)
     }
 
+    /// Records the report of an executor that is an `evenkeel hire` process. Ignores the report of
+    /// an executor that has ended.
+    #[cfg(feature = "http")]
+    pub(crate) async fn report_hire(
+        &self,
+        executor: ExecutorId,
+        report: super::HireReport,
+    ) -> Result<(), Closed> {
+        let snapshot = self.snapshot().await?;
+        let known = snapshot.executor(executor);
+        if known.is_some_and(|executor| !executor.has_ended()) {
+            self.pending_reasons
+                .with_pool_waits(|waits| waits.report(executor, report, self.now()));
+        }
+        Ok(())
+    }
+
+    /// Returns the executors in `snapshot` that wait for their pool.
+    #[cfg(feature = "http")]
+    pub(crate) fn waiting_for_pool(
+        &self,
+        snapshot: &Snapshot,
+    ) -> std::collections::BTreeSet<ExecutorId> {
+        self.pending_reasons
+            .with_pool_waits(|waits| waits.executors(snapshot, self.now()))
+    }
+
     /// Returns the number of executors in each group that are waiting in an admission queue, such
     /// as Kueue's.
     #[must_use]
@@ -126,7 +153,7 @@ impl Handle {
         fleet_status
     }
 
-    /// Adds pending reasons, costs, excluded nodes and active fallbacks from `snapshot` to
+    /// Adds pending reasons, blocks, costs, excluded nodes and active fallbacks from `snapshot` to
     /// `fleet_status`.
     fn add_snapshot_details(
         &self,
@@ -144,6 +171,7 @@ impl Handle {
                 }
             }
         }
+        self.pending_reasons.add_blocks(fleet_status, snapshot);
         for (group, view) in &mut fleet_status.groups {
             let workers = snapshot.workers(&lock(&self.desired).requests.config, group);
             (view.busy, view.idle) = workers.unwrap_or_default();

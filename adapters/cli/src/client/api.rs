@@ -112,6 +112,12 @@ impl Api {
         Ok(self)
     }
 
+    /// Authenticates with `token` instead of a token file.
+    pub fn with_token(mut self, token: Option<String>) -> Self {
+        self.token = token.map(Token::fixed);
+        self
+    }
+
     /// Returns a client for a Unix socket.
     pub fn from_socket(socket: &Path) -> Result<Self, CliError> {
         Self::new(Endpoint::Socket(socket.to_owned()), None)

@@ -6,6 +6,7 @@ mod output;
 mod release;
 mod request;
 mod session;
+mod wait;
 
 use crate::{
     args::{parse_duration, path_parser},

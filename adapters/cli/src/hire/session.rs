@@ -9,6 +9,7 @@ use super::{
     output::Output,
     release::Release,
     request::{Held, Request},
+    wait::WaitReporter,
 };
 use crate::{
     client::api::{Api, ApiError, ResponseStream},
@@ -69,6 +70,7 @@ pub struct Session<'a> {
     last_contact: Option<Instant>,
     /// The reason for the wait that was printed last, until an executor is hired.
     wait_reason: Option<String>,
+    wait_reporter: WaitReporter,
     /// Whether the driver is too old to support request ids.
     is_legacy: bool,
     is_output_complete: bool,
@@ -86,6 +88,7 @@ impl<'a> Session<'a> {
             held: None,
             last_contact: None,
             wait_reason: None,
+            wait_reporter: WaitReporter::new(&args.pool),
             is_legacy: false,
             is_output_complete: true,
         }
@@ -98,7 +101,8 @@ impl<'a> Session<'a> {
                 End::Final(result) => return result,
                 End::Unreachable(error) if self.may_retry() => {
                     if self.held.is_none() {
-                        self.report_wait(format!("cannot reach the pool: {}", error.1));
+                        let message = format!("cannot reach the pool: {}", error.1);
+                        self.report_wait("unreachable", message);
                     }
                 }
                 End::Unreachable(error) if self.last_contact.is_none() => return Err(error),
@@ -175,7 +179,7 @@ impl<'a> Session<'a> {
             // The user has too many requests. The pool has not accepted this one.
             Some(429) if self.held.is_none() && !self.is_legacy => {
                 self.last_contact = Some(Instant::now());
-                self.report_wait(error.1);
+                self.report_wait("too_many_requests", error.1);
                 End::Disconnected
             }
             _ if is_transient => End::Unreachable(error),
@@ -201,7 +205,8 @@ impl<'a> Session<'a> {
             match stream.next_within(limit) {
                 Ok(Some(chunk)) => buffer.extend(chunk),
                 Err(_) if is_unexplained && contact.elapsed() >= limit => {
-                    self.report_wait("none is free, or you have reached your limit".to_owned());
+                    let message = "none is free, or you have reached your limit";
+                    self.report_wait("busy", message.to_owned());
                 }
                 Ok(None) | Err(_) => return End::Disconnected,
             }
@@ -219,10 +224,13 @@ impl<'a> Session<'a> {
         let text = |key: &str| notice[key].as_str().unwrap_or_default();
         let (executor, message) = (text("executor"), text("message"));
         match text("notice") {
-            "waiting" => self.report_wait(match notice["place"].as_u64() {
-                Some(place) => format!("{message} (place {place} in the queue)"),
-                None => message.to_owned(),
-            }),
+            "waiting" => {
+                let message = match notice["place"].as_u64() {
+                    Some(place) => format!("{message} (place {place} in the queue)"),
+                    None => message.to_owned(),
+                };
+                self.report_wait(text("reason"), message);
+            }
             "reserved" => {
                 self.hold(executor, text("receipt"));
                 return self.start(api, executor, &notice["versions"]);
@@ -232,6 +240,7 @@ impl<'a> Session<'a> {
             }
             "hired" => {
                 self.hold(executor, text("receipt"));
+                self.wait_reporter.done();
                 if self.wait_reason.take().is_some() {
                     print::info(&format!("hired executor {executor}"));
                 }
@@ -239,7 +248,7 @@ impl<'a> Session<'a> {
             "requeued" => {
                 self.held = None;
                 self.release.set(None);
-                self.report_wait(message.to_owned());
+                self.report_wait("requeued", message.to_owned());
             }
             "log" => return self.write(text("text").as_bytes()),
             "output" => {
@@ -332,12 +341,16 @@ impl<'a> Session<'a> {
         })
     }
 
-    /// Prints why the command waits, if the reason is new. The Dask and Spark plugins show this
-    /// line to their users while it is the last one, and recognize it by its prefix.
-    fn report_wait(&mut self, reason: String) {
-        if self.wait_reason.as_ref() != Some(&reason) {
-            print::info(&format!("waiting for an executor: {reason}"));
-            self.wait_reason = Some(reason);
+    /// Prints and reports why the command waits, if the message is new.
+    ///
+    /// Older Dask and Spark plugins read this line while it is the last one. They depend on its
+    /// prefix, on the words "cannot reach the pool", and on another line when the wait ends.
+    fn report_wait(&mut self, reason: &str, message: String) {
+        if self.wait_reason.as_ref() != Some(&message) {
+            print::info(&format!("waiting for an executor: {message}"));
+            let responded = self.last_contact.is_some();
+            self.wait_reporter.waiting(reason, &message, responded);
+            self.wait_reason = Some(message);
         }
     }
 

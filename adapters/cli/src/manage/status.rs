@@ -77,6 +77,12 @@ fn format_fleet(fleet: &FleetStatus) -> String {
         if group.busy + group.idle > 0 {
             let _ = writeln!(text, "{name}: {} busy, {} idle.", group.busy, group.idle);
         }
+        if let Some(wait) = &group.pool_wait {
+            let (count, message) = (wait.executors, &wait.message);
+            let _ = writeln!(text, "{name}: {count} waiting for the pool: {message}.");
+        } else if let Some(blocked) = &group.blocked {
+            let _ = writeln!(text, "{name} is blocked: {}.", blocked.message);
+        }
     }
     if let Some(pool) = &fleet.pool {
         text += &format_pool(pool);

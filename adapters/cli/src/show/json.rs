@@ -91,9 +91,7 @@ impl<W: Write + Send> RunView for Json<W> {
                 }
                 None => Ok(()),
             },
-            Event::Trouble(warning) => {
-                self.write_event("trouble", now, json!({ "trouble": warning.to_string() }))
-            }
+            Event::Trouble(warning) => self.write_event("trouble", now, to_json::warning(warning)),
         }
     }
 

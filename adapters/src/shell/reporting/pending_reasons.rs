@@ -5,6 +5,7 @@
 //! messages of rejected creates, the reasons of executors that failed before starting, and reasons
 //! from the Events of stuck pods whose status explains nothing.
 
+use super::{blocked::BlockTracker, pool_waits::PoolWaits};
 use crate::shell::{
     Event,
     diagnostic::{Diagnostic, GANG_RELEASED},
@@ -14,6 +15,7 @@ use crate::{
     api::waits::{PendingReason, is_pull, of_refusal},
     lock::lock,
     port::Cluster,
+    status::FleetStatus,
 };
 use evenkeel_core::{
     ActionId, ExecutorId, Group, Name, Snapshot, Span, Status, Time, Uid,
@@ -102,6 +104,8 @@ struct State {
     from_events: BTreeMap<ExecutorId, PendingReason>,
     /// Number of executors in each group that are waiting in an admission queue.
     queued: BTreeMap<Group, u64>,
+    blocks: BlockTracker,
+    pool_waits: PoolWaits,
 }
 
 impl State {
@@ -142,9 +146,43 @@ impl PendingReasons {
     /// Records the group of a create, so that a rejection can be attributed to it.
     pub fn on_action_started(&self, id: ActionId, action: &Action) {
         if let Action::Create { group, .. } | Action::CreateClaim { group, .. } = action {
-            lock(&self.state)
-                .creates
-                .insert(id, (group.clone(), action.executor().is_none()));
+            let mut state = lock(&self.state);
+            let is_claim = action.executor().is_none();
+            state.creates.insert(id, (group.clone(), is_claim));
+            state.blocks.on_action_started(action);
+        }
+    }
+
+    /// Records the failure or the recovery of a cluster operation.
+    pub fn on_diagnostic(&self, diagnostic: &Diagnostic) {
+        lock(&self.state).blocks.on_diagnostic(diagnostic);
+    }
+
+    /// Calls `access` with the executors' waits for their pools.
+    #[cfg(feature = "http")]
+    pub fn with_pool_waits<T>(&self, access: impl FnOnce(&mut PoolWaits) -> T) -> T {
+        access(&mut lock(&self.state).pool_waits)
+    }
+
+    /// Adds the failing operations, the pool waits and the blocks to a status that already has the
+    /// cluster's messages.
+    pub fn add_blocks(&self, status: &mut FleetStatus, snapshot: &Snapshot) {
+        let state = lock(&self.state);
+        status.failing_operations = state.blocks.failing_operations();
+        let mut waiting = state.pool_waits.by_group(snapshot, status.now);
+        for (group, view) in &mut status.groups {
+            for (unmet, message) in state.blocks.prerequisite_errors() {
+                if let Some(unmet) = view.unmet.get_mut(&unmet) {
+                    unmet.says.push(Said {
+                        executors: 0,
+                        failed: false,
+                        says: message,
+                    });
+                }
+            }
+            let waiting = waiting.remove(group);
+            view.blocked = state.blocks.decide(group, view, waiting.as_ref());
+            view.pool_wait = waiting.map(|waiting| waiting.view);
         }
     }
 
@@ -171,8 +209,9 @@ impl PendingReasons {
         state.refused.insert((group, unmet), message);
     }
 
-    /// Records executor starts, short-lived exits and failures to start.
+    /// Records executor starts, short-lived exits, failures to start and backoffs.
     pub fn on_notice(&self, notice: &Notice, snapshot: &Snapshot) {
+        lock(&self.state).blocks.on_notice(notice, snapshot);
         match notice {
             Notice::Started { executor, .. } => {
                 let now = snapshot.now();
@@ -182,6 +221,7 @@ impl PendingReasons {
                 executor, cause, ..
             } => {
                 let mut state = lock(&self.state);
+                state.pool_waits.remove(*executor);
                 let (started_at, short_life) = (state.started.remove(executor), state.short_life);
                 let Some(record) = snapshot.executor(*executor) else {
                     return;
@@ -229,6 +269,7 @@ impl PendingReasons {
     /// Clears the recorded rejections and failures of groups that have reached their target.
     pub fn clear_converged_groups(&self, status: &Status) {
         let mut state = lock(&self.state);
+        state.blocks.retain_groups(status);
         if state.refused.is_empty() && state.failed.is_empty() && state.short_lived.is_empty() {
             return;
         }

@@ -437,6 +437,7 @@ impl Task {
 
     pub(super) fn emit_diagnostics(&self, diagnostics: impl IntoIterator<Item = Diagnostic>) {
         for diagnostic in diagnostics {
+            self.pending_reasons.on_diagnostic(&diagnostic);
             self.emit(Event::Trouble(diagnostic.into()));
         }
     }
