@@ -16,20 +16,11 @@ final class PoolQueue {
   private static final Logger LOG = LoggerFactory.getLogger(PoolQueue.class);
   static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
   private static final String TIMEOUT_SETTING = "spark.evenkeel.pool.timeout";
-  /** How {@code evenkeel hire} starts the line that gives the reason for its wait. It prints another when the wait ends. */
-  private static final String WAITING = "waiting for an executor: ";
-  /** How that reason starts while the pool does not respond. */
-  private static final String UNREACHABLE = "cannot reach the pool";
-  /** How long a pool may be unreachable if it has never responded, which suggests a wrong URL. */
-  private static final Duration FIRST_CONTACT_TIMEOUT = Duration.ofSeconds(10);
-  /** How long a pool may be unreachable otherwise. */
-  private static final Duration RECONNECT_TIMEOUT = Duration.ofMinutes(2);
 
-  /** The wait of one group. The times are those of {@link System#nanoTime}. */
+  /** The wait of one group. The time is that of {@link System#nanoTime}. */
   private static final class Wait {
-    String reason = "";
+    String message = "";
     long waitingSince = System.nanoTime();
-    long unreachableSince = waitingSince;
   }
 
   private final FleetManager manager;
@@ -37,7 +28,6 @@ final class PoolQueue {
   /** Null if there is no limit. */
   private final Duration timeout;
   private final Map<Group, Wait> waits = new HashMap<>();
-  private boolean hasResponded;
 
   /** {@code registered} returns the number of executors that Spark has. */
   PoolQueue(SparkConf conf, FleetManager manager, IntSupplier registered) {
@@ -47,53 +37,33 @@ final class PoolQueue {
   }
 
   void poll() {
-    int count = registered.getAsInt();
-    hasResponded |= count > 0;
-    if (waits.isEmpty() && count >= manager.groups.active().stream().mapToInt(group -> group.target).sum()) {
+    if (waits.isEmpty() && registered.getAsInt() >= manager.groups.active().stream().mapToInt(group -> group.target).sum()) {
       return;
     }
     try {
-      JsonNode executors = manager.call("GET", "/v1/executors", null).path("executors");
+      JsonNode status = manager.call("GET", "/v1/fleet", null).path("groups");
       for (Group group : manager.groups.active()) {
-        String reason = null;
-        boolean hasExecutors = false;
-        for (JsonNode executor : executors) {
-          if (!executor.path("group").asText().equals(group.name()) || !executor.path("class").asText().equals("running")) {
-            continue;
-          }
-          if (executor.path("registered").asBoolean()) {
-            hasExecutors = true;
-          } else if (reason == null) {
-            reason = waitingReason(executor.path("id").asText());
-          }
-        }
-        update(group, reason, hasExecutors);
+        update(group, status.path(group.name()));
       }
     } catch (IOException e) {
-      LOG.debug("Failed to read the executors' state", e);
+      LOG.debug("Failed to read the fleet status", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Returns why this {@code evenkeel hire} process is waiting, or null if it is not. */
-  private String waitingReason(String executor) throws IOException, InterruptedException {
-    String log = manager.call("GET", "/v1/executors/" + executor, null).path("log").asText("").strip();
-    String lastLine = log.substring(log.lastIndexOf('\n') + 1);
-    return lastLine.startsWith(WAITING) ? lastLine.substring(WAITING.length()) : null;
-  }
-
-  private void update(Group group, String reason, boolean hasExecutors) {
+  private void update(Group group, JsonNode status) {
     String failure = null;
-    if (reason == null) {
+    if (!status.hasNonNull("pool_wait")) {
       waits.remove(group);
     } else {
       Wait wait = waits.computeIfAbsent(group, key -> new Wait());
-      if (!reason.equals(wait.reason)) {
-        wait.reason = reason;
-        LOG.warn("Executors are waiting for the pool: {}", reason);
+      String message = status.get("pool_wait").path("message").asText();
+      if (!message.equals(wait.message)) {
+        wait.message = message;
+        LOG.warn("Executors are waiting for the pool: {}", message);
       }
-      failure = checkLimits(wait, hasExecutors);
+      failure = checkLimits(wait, status);
     }
     if (failure != null) {
       // Keep the first message, so that a changing place in the queue does not log another error.
@@ -105,22 +75,17 @@ final class PoolQueue {
     }
   }
 
-  /** Advances the wait's clocks, and returns an error message if it has lasted too long. */
-  private String checkLimits(Wait wait, boolean hasExecutors) {
+  /** Returns an error message if the group has waited too long for its first executor, or if waiting cannot help. */
+  private String checkLimits(Wait wait, JsonNode status) {
     long now = System.nanoTime();
-    boolean isUnreachable = wait.reason.startsWith(UNREACHABLE);
-    hasResponded |= !isUnreachable;
-    if (!isUnreachable) {
-      wait.unreachableSince = now;
-    }
-    if (hasExecutors) {
+    if (status.path("ready").asInt() > 0) {
       wait.waitingSince = now;
       return null;
     }
     if (timeout != null && now - wait.waitingSince >= timeout.toNanos()) {
-      return "The pool provided no executor within " + timeout.toSeconds() + " s: " + wait.reason;
+      return "The pool provided no executor within " + timeout.toSeconds() + " s: " + wait.message;
     }
-    Duration limit = hasResponded ? RECONNECT_TIMEOUT : FIRST_CONTACT_TIMEOUT;
-    return now - wait.unreachableSince >= limit.toNanos() ? "Executors can't start: " + wait.reason : null;
+    JsonNode blocked = status.path("blocked");
+    return blocked.path("permanent").asBoolean() ? "Executors can't start: " + blocked.path("message").asText() : null;
   }
 }
