@@ -20,7 +20,7 @@ from distributed.core import rpc
 from distributed.security import Security
 
 from conftest import TIMEOUT, until
-from dask_evenkeel import EvenkeelCluster, Fleet, FleetError, WorkersFailed, pool_queue
+from dask_evenkeel import EvenkeelCluster, Fleet, FleetError, WorkersFailed
 from pool_driver import PoolDriver
 
 MakePool = Callable[..., PoolDriver]
@@ -110,8 +110,7 @@ def test_missing_module_fails_the_task_and_spares_the_worker(
     assert list(cluster.workers) == ["1-1"]
 
 
-def test_wrong_url_is_raised(make_pool: MakePool, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(pool_queue, "FIRST_CONTACT_TIMEOUT", 1.0)
+def test_wrong_url_is_raised(make_pool: MakePool) -> None:
     pool = make_pool(0)
     pool.crash()
     with pytest.raises(WorkersFailed, match="cannot reach the pool"):
@@ -121,6 +120,13 @@ def test_wrong_url_is_raised(make_pool: MakePool, monkeypatch: pytest.MonkeyPatc
 def test_timeout_fails_the_constructor_with_the_reason(make_pool: MakePool) -> None:
     with pytest.raises(WorkersFailed, match=r"no worker within 1 s: \w+"):
         EvenkeelCluster(1, pool=make_pool(0).reference(timeout=1), dashboard_address=None)
+
+
+def test_wait_is_explained_if_another_cluster_has_the_same_name(make_pool: MakePool, make_cluster: MakeCluster) -> None:
+    name = f"twin-{uuid.uuid4().hex[:8]}"
+    make_cluster(0, name=name)
+    with pytest.raises(WorkersFailed, match="no worker within 1 s: the pool is scaled to 0"):
+        EvenkeelCluster(1, name=name, pool=make_pool(0).reference(timeout=1), dashboard_address=None)
 
 
 def test_worker_that_hangs_on_exit_does_not_use_its_grace_period(make_pool: MakePool, make_cluster: MakeCluster) -> None:

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import gc
+import re
 import socket
 import threading
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from types import SimpleNamespace
 
 import pytest
@@ -130,7 +133,7 @@ def test_reconnect_before_the_first_notice_keeps_the_position(
     serve: Serve, receive_ids: Callable[[str], list[str]], requests: list[str]
 ) -> None:
     assert receive_ids(serve([notices(newest=b"7-4")], [notices(started(5), newest=b"7-9")], [notices()])) == ["7-5"]
-    resume_ids = [[line[15:] for line in request.splitlines() if line.startswith("Last-Event-ID: ")] for request in requests]
+    resume_ids = [re.findall(r"(?im)^Last-Event-ID: (\S+)", request) for request in requests]
     assert resume_ids == [[], ["7-4"], ["7-5"]]
 
 
@@ -147,3 +150,42 @@ def test_async_client_handles_all_body_framings(serve: Serve, requests: list[str
     for truncated in (chunked, chunked[:-4], head + b"Content-Length: 18\r\n\r\n", head):
         with pytest.raises(ConnectionError):
             executors(truncated)
+
+
+def test_async_client_raises_the_operating_systems_error() -> None:
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        with pytest.raises(ConnectionRefusedError):
+            asyncio.run(AsyncFleet(f"http://127.0.0.1:{closed.getsockname()[1]}").status())
+
+
+@pytest.mark.parametrize("response", [b"SSH-2.0\r\n\r\n", b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n"])
+def test_async_client_rejects_an_invalid_response(serve: Serve, response: bytes) -> None:
+    with pytest.raises(ConnectionError):
+        asyncio.run(AsyncFleet(serve([response])).status())
+
+
+@pytest.mark.parametrize("response", [b"", notices(started(1))])
+def test_cancelled_request_closes_its_connection(response: bytes, caplog: pytest.LogCaptureFixture) -> None:
+    async def request_and_cancel() -> None:
+        received, closed = asyncio.Event(), asyncio.Event()
+
+        async def handle(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+            await reader.readuntil(b"\r\n\r\n")
+            writer.write(response)
+            received.set()
+            with suppress(ConnectionError):
+                await reader.read()
+            writer.close()
+            closed.set()
+
+        async with await asyncio.start_server(handle, "127.0.0.1", 0) as server:
+            request = asyncio.ensure_future(AsyncFleet(f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}").status())
+            await received.wait()
+            await asyncio.sleep(0.05)
+            request.cancel()
+            await closed.wait()
+
+    asyncio.run(asyncio.wait_for(request_and_cancel(), TIMEOUT))
+    gc.collect()
+    assert caplog.messages == []

@@ -35,8 +35,6 @@ class ClusterBase(Cluster):
     _draining: set[str]
     #: Groups that are in backoff because their workers fail to start, with the reason.
     _failing: dict[str, str]
-    #: The failing groups in which a probe after the backoff has failed too.
-    _failed_probe: set[str]
     _tasks: set[asyncio.Future[Any]]
 
     @property

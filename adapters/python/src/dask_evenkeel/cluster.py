@@ -175,7 +175,6 @@ class EvenkeelCluster(Scaling, PendingWorkers):
         self._terminated = {}
         self._last_failure = ""
         self._failing = {}
-        self._failed_probe: set[str] = set()
         self._fatal_error = None
         self._pool_queues = {}
         self._network: list[str] = []
@@ -324,7 +323,6 @@ class EvenkeelCluster(Scaling, PendingWorkers):
                 continue
             since, self._fatal_error = "0", None
             self._failing.clear()  # the new process reports backoffs again
-            self._failed_probe.clear()
             for group in list(self._targets):  # targets set while the command was down were not delivered
                 self._spawn(self._send_target(group))
 

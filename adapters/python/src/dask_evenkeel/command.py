@@ -120,14 +120,17 @@ class Run:
 
     def _read_output(self, pipe: IO[bytes]) -> None:
         for line in pipe:
-            if not self._url:
-                with contextlib.suppress(ValueError, AttributeError):
-                    self._url = str(json.loads(line).get("url", ""))
-            if self._url:
+            try:
+                event = json.loads(line)
+                kind = event["type"]
+            except (ValueError, KeyError, TypeError):
+                continue
+            if kind == "start" and (url := event.get("url")):
+                self._url = str(url)
                 self._startup_done.set()
-            if b'"type":"stopping"' in line:
+            elif kind == "stopping":
                 # With `leave`, the executors keep running for the next run to adopt.
-                self._shut_down = json.loads(line).get("shutdown") != "leave"
+                self._shut_down = event.get("shutdown") != "leave"
         self._readers[0].join(1)  # the error message may not have been read yet
         self._startup_done.set()
 

@@ -15,13 +15,35 @@ from urllib.parse import quote
 from dask_evenkeel.listener import Listener
 from dask_evenkeel.transport import READ_TIMEOUT, FilePath, FleetError, Notice, Transport, with_timeout
 
-__all__ = ["AsyncFleet", "Executor", "Fleet", "FleetError", "FleetStatus", "GroupStatus", "Life", "Notice"]
+__all__ = ["AsyncFleet", "Blocked", "Executor", "Fleet", "FleetError", "FleetStatus", "GroupStatus", "Life", "Notice", "PoolWait"]
 
 End = Literal["delete", "drain", "leave"]
 Reason = Literal["preempted", "evicted", "node_lost"]
 
 
-class GroupStatus(TypedDict):
+class Blocked(TypedDict):
+    """Why no executor of a group can start."""
+
+    reason: str
+    message: str
+    #: Whether waiting cannot help.
+    permanent: bool
+
+
+class PoolWait(TypedDict):
+    """Why some executors of a group wait for their pool."""
+
+    reason: str
+    message: str
+    executors: int
+
+
+class _OptionalGroupStatus(TypedDict, total=False):
+    blocked: Blocked
+    pool_wait: PoolWait
+
+
+class GroupStatus(_OptionalGroupStatus):
     """The status of a group."""
 
     desired: int
@@ -249,7 +271,10 @@ class AsyncFleet:
         token_file: FilePath | None = None,
         ca_file: FilePath | None = None,
     ) -> None:
-        self._transport = Transport(url, token, timeout, token_file, ca_file)
+        # Imported here, so that the blocking client and pool executors need only the standard library.
+        from dask_evenkeel.async_transport import AsyncTransport
+
+        self._transport = AsyncTransport(url, token, timeout, token_file, ca_file)
 
     async def _request(self, call: Call) -> Any:
         method, path, body = call

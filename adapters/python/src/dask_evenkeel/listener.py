@@ -6,7 +6,7 @@ import asyncio
 import http.client
 import json
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from email.message import Message
 
@@ -46,7 +46,7 @@ class Listener:
         """Returns the request headers that resume the stream after the last notice."""
         return {} if self._since is None else {"Last-Event-ID": self._since}
 
-    def on_connect(self, headers: Message) -> None:
+    def on_connect(self, headers: Message | Mapping[str, str]) -> None:
         """Resets the parser when the server has responded with `headers`."""
         self._ever_connected = self._connected = True
         self._buffer, self._fields = b"", {}

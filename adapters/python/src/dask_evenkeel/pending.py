@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Mapping
 from contextlib import suppress
 from typing import Any
 
@@ -13,9 +13,9 @@ from distributed.metrics import time as dask_time
 from distributed.protocol.pickle import dumps
 
 from dask_evenkeel.base import REQUEST_ERRORS, logger
-from dask_evenkeel.fleet import Executor
+from dask_evenkeel.fleet import GroupStatus
 from dask_evenkeel.lifecycle import WorkerLifecycle
-from dask_evenkeel.pool_queue import PoolQueue, waiting_reason
+from dask_evenkeel.pool_queue import PoolQueue
 
 #: Cluster statuses in which no more workers will connect.
 CLOSING_STATUSES = (Status.closing, Status.closed)
@@ -39,13 +39,10 @@ class PendingWorkers(WorkerLifecycle):
     _pool_queues: dict[str, PoolQueue]
 
     def _on_backoff(self, group: str, started: bool) -> None:
-        if not started:
+        if started:
+            self._failing[group] = f"workers of group {group!r} fail to start: {self._last_failure}"
+        else:
             self._failing.pop(group, None)
-            self._failed_probe.discard(group)
-            return
-        if group in self._failing:
-            self._failed_probe.add(group)
-        self._failing[group] = f"workers of group {group!r} fail to start: {self._last_failure}"
 
     async def _startup_error(self) -> Exception | None:
         """Returns the error to raise if no worker is connected and none is expected to start, otherwise None."""
@@ -57,17 +54,21 @@ class PendingWorkers(WorkerLifecycle):
         timeouts = [group in self._pool_queues and self._pool_queues[group].failure() for group in sorted(active_groups)]
         if timeouts and all(timeouts):
             return WorkersFailed("\n".join(map(str, timeouts)))
-        # A pod may have failed because of its node, so wait for the next attempt, which may use another node.
-        failing = self._failed_probe if self._are_pods else self._failing.keys()
-        if not active_groups or not active_groups <= failing:
+        if not active_groups or not active_groups <= self._failing.keys():
             return None
         with suppress(*REQUEST_ERRORS):
-            executors = await self._fleet.executors()
-            if not any(
-                executor["group"] in active_groups and executor["counting"] for executor in executors
-            ):  # no attempt is in progress
-                return WorkersFailed("\n".join(self._failing[group] for group in sorted(active_groups & self._failing.keys())))
+            groups = (await self._fleet.status())["groups"]
+            if all(group in self._failing and self._has_failed(groups.get(group)) for group in active_groups):
+                return WorkersFailed("\n".join(self._failing[group] for group in sorted(active_groups)))
         return None
+
+    def _has_failed(self, status: GroupStatus | None) -> bool:
+        """Whether a group in backoff should be given up."""
+        if status is None or (blocked := status.get("blocked")) is None:
+            return False
+        # A pod may have failed because of its node, so wait for a probe, which may use another node.
+        reasons = ("probe_failed",) if self._are_pods else ("backoff", "probe_failed")
+        return blocked["permanent"] or blocked["reason"] in reasons
 
     async def _fail_unrunnable_tasks(self) -> None:
         """Fails pending tasks with the startup error if no worker can start, so that they don't wait forever."""
@@ -93,16 +94,18 @@ class PendingWorkers(WorkerLifecycle):
             if len(self._connected()) >= sum(self._targets.values()):
                 logged.clear()
                 for queue in self._pool_queues.values():
-                    queue.update(None, has_workers=bool(self._connected()))
+                    queue.update(None)
                 continue
             with suppress(*REQUEST_ERRORS):
-                groups = (await self._fleet.status())["groups"].values()
-                reasons = [reason for group in groups for unmet in group["unmet"].values() for reason in unmet["says"]]
+                groups = (await self._fleet.status())["groups"]
+                reasons = [reason for group in groups.values() for unmet in group["unmet"].values() for reason in unmet["says"]]
                 messages = {f"workers are pending: {reason['says']}" for reason in reasons if not reason["failed"]}
-                running = [executor for executor in await self._fleet.executors() if executor["class"] == "running"]
-                queued, pool_reasons = await self._check_pool_queues(running)
-                messages |= {f"workers are waiting for the pool: {reason}" for reason in pool_reasons}
-                unregistered = {executor["id"] for executor in running if not executor["registered"]} - queued
+                messages |= {f"workers are waiting for the pool: {reason}" for reason in self._update_pool_queues(groups)}
+                unregistered = {
+                    executor["id"]
+                    for executor in await self._fleet.executors()
+                    if executor["class"] == "running" and not executor["registered"] and not executor.get("waiting_for_pool")
+                }
                 first_seen = {name: first_seen.get(name, time.monotonic()) for name in unregistered}
                 if first_seen and time.monotonic() - min(first_seen.values()) > CONNECT_WARNING_DELAY:
                     messages.add(
@@ -113,24 +116,16 @@ class PendingWorkers(WorkerLifecycle):
                     logger.warning("%s", reason)
                 logged |= messages
 
-    async def _check_pool_queues(self, running: list[Executor]) -> tuple[set[str], list[str]]:
-        """Updates `_pool_queues`. Returns the workers that wait for a pool, and the reason for the first one in each group."""
-        queued: set[str] = set()
+    def _update_pool_queues(self, groups: Mapping[str, GroupStatus]) -> list[str]:
+        """Updates `_pool_queues`, and returns the reason for each group whose workers wait for a pool."""
         reasons = []
-        for group, workers in list(self._groups.items()):
-            if not workers.pool:
-                continue
-            members = [executor for executor in running if executor["group"] == group]
-            pending = [executor["id"] for executor in members if not executor["registered"]]
-            reason = None
-            for index, name in enumerate(pending):
-                if reason := waiting_reason((await self._fleet.executor(name))["log"]):
-                    queued.update(pending[index:])  # the later workers are behind it in the queue
-                    reasons.append(reason)
-                    break
-            queue = self._pool_queues.setdefault(group, PoolQueue(workers.pool.timeout))
-            queue.update(reason, has_workers=len(pending) < len(members))
-        return queued, reasons
+        for group, workers in self._groups.items():
+            if workers.pool:
+                queue = self._pool_queues.setdefault(group, PoolQueue(workers.pool.timeout))
+                queue.update(groups.get(group))
+                if queue.reason is not None:
+                    reasons.append(queue.reason)
+        return reasons
 
     async def _wait_until_connected(self, n: int, timeout: float | None) -> None:
         deadline = None if timeout is None else time.monotonic() + timeout

@@ -218,7 +218,6 @@ class Scaling(Demand):
             await self._fleet.remove_group(name)
             del self._groups[name], self._targets[name]
             self._failing.pop(name, None)
-            self._failed_probe.discard(name)
 
     def wanted_elsewhere(self) -> int:
         """Returns the sum of the targets of all groups except the default group."""

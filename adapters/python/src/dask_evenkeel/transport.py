@@ -1,4 +1,4 @@
-"""A minimal HTTP client for the control API, blocking and asyncio, with one request per connection."""
+"""The blocking HTTP client for the control API, with one request per connection, and the parts that the asyncio client shares."""
 
 from __future__ import annotations
 
@@ -7,11 +7,9 @@ import http.client
 import json
 import os
 import ssl
-from collections.abc import AsyncIterator, Awaitable, Iterator, Mapping
-from contextlib import asynccontextmanager, contextmanager
+from collections.abc import Awaitable, Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass
-from email.message import Message
-from io import BytesIO
 from pathlib import Path
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
@@ -60,39 +58,6 @@ def error_from_response(status: int, reason: str, body: bytes) -> FleetError:
     except (ValueError, KeyError, TypeError):
         detail = f"{status} {reason} {body.decode(errors='replace')[:200]}".strip()
     return FleetError(status, str(detail))
-
-
-@dataclass
-class AsyncResponse:
-    """An HTTP response whose body is read incrementally with asyncio."""
-
-    status: int
-    reason: str
-    headers: Message
-    reader: asyncio.StreamReader
-
-    def __post_init__(self) -> None:
-        self._chunked = self.headers.get("Transfer-Encoding", "").lower() == "chunked"
-        length = self.headers.get("Content-Length", "0" if self.status == 204 else None)
-        #: Unread bytes of the body; None if the body ends when the connection closes.
-        self._remaining = None if length is None else int(length)
-
-    async def read_chunk(self) -> bytes:
-        """Returns the next part of the body, or empty bytes at its end."""
-        if self._chunked:
-            size = int((await self.reader.readuntil(b"\r\n")).partition(b";")[0], 16)
-            return (await self.reader.readexactly(size + 2))[:-2]
-        if self._remaining is None:
-            return await self.reader.read(1 << 16)
-        size, self._remaining = self._remaining, 0
-        return await self.reader.readexactly(size)
-
-    async def read(self) -> bytes:
-        """Returns the rest of the body."""
-        chunks = []
-        while chunk := await self.read_chunk():
-            chunks.append(chunk)
-        return b"".join(chunks)
 
 
 def tls_context(ca_file: FilePath | None) -> ssl.SSLContext:
@@ -156,29 +121,6 @@ class Transport:
             yield response
         finally:
             connection.close()
-
-    @asynccontextmanager
-    async def stream(
-        self, method: str, path: str, body: bytes = b"", headers: Mapping[str, str] | None = None
-    ) -> AsyncIterator[AsyncResponse]:
-        """The asyncio version of `request`."""
-        connecting = asyncio.open_connection(self.host, self.port, ssl=self.tls, limit=1 << 24)
-        reader, writer = await with_timeout(connecting, self.timeout)
-        try:
-            head = [f"{method} {self.path}{path} HTTP/1.1", "Connection: close"]
-            head += [f"{name}: {value}" for name, value in self._headers(body, headers or {}).items()]
-            writer.write("\r\n".join([*head, "", ""]).encode() + body)
-            await writer.drain()
-            status_line, _, header_lines = (await with_timeout(reader.readuntil(b"\r\n\r\n"), self.timeout)).partition(b"\r\n")
-            _, status, *reason = status_line.decode(errors="replace").split(" ", 2)
-            response = AsyncResponse(int(status), " ".join(reason), http.client.parse_headers(BytesIO(header_lines)), reader)
-            if response.status >= 300:
-                raise error_from_response(response.status, response.reason, await with_timeout(response.read(), self.timeout))
-            yield response
-        except asyncio.IncompleteReadError as error:
-            raise ConnectionResetError("the connection closed before the response was complete") from error
-        finally:
-            writer.close()
 
 
 async def with_timeout(awaitable: Awaitable[T], timeout: float) -> T:
