@@ -8,7 +8,7 @@
 //! ```
 
 use crate::{
-    shell::{Diagnostic, Trouble},
+    shell::{Diagnostic, Warning},
     status::GroupView,
 };
 use evenkeel_core::{
@@ -75,7 +75,7 @@ pub fn action(id: ActionId, action: &Action) -> Value {
 /// Converts a warning to JSON. The key `trouble` holds its message, and `diagnostic` its kind. A
 /// warning about a cluster operation also has the keys `operation` and, if it fails, `error`.
 #[must_use]
-pub fn warning(warning: &Trouble) -> Value {
+pub fn warning(warning: &Warning) -> Value {
     let mut value = json!({"trouble": warning.to_string()});
     let Some(diagnostic) = warning.diagnostic() else {
         return value;

@@ -12,7 +12,9 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 async fn blocked(fleet: &Running) -> Option<Blocked> {
-    fleet.handle.look().await.groups["a"].blocked.clone()
+    fleet.handle.fleet_status().await.groups["a"]
+        .blocked
+        .clone()
 }
 
 /// Returns the group's block once the fleet has had a few seconds to react.
@@ -133,7 +135,7 @@ async fn missing_list_permission_is_reported_with_its_error() {
     assert_eq!(block.reason, BlockedReason::ListDenied);
     assert!(block.permanent);
 
-    let status = fleet.handle.look().await;
+    let status = fleet.handle.fleet_status().await;
     assert_eq!(status.groups["empty"].blocked, None);
     let [failing] = &status.failing_operations[..] else {
         panic!("one operation fails: {status:?}");
@@ -157,7 +159,7 @@ async fn missing_list_permission_is_reported_with_its_error() {
 
     cluster.world(|world| world.permit(Kind::Pods, Verb::List));
     at_target(&fleet).await;
-    assert_eq!(fleet.handle.look().await.failing_operations, []);
+    assert_eq!(fleet.handle.fleet_status().await.failing_operations, []);
 }
 
 #[tokio::test(start_paused = true)]
@@ -166,7 +168,7 @@ async fn missing_watch_permission_is_a_failing_operation() {
     cluster.world(|world| world.deny(Kind::Pods, Verb::Watch));
     let fleet = start(&cluster, no_engine(), &[("a", 0)]);
     sleep(Duration::from_secs(5)).await;
-    let failing = &fleet.handle.look().await.failing_operations[0];
+    let failing = &fleet.handle.fleet_status().await.failing_operations[0];
     assert_eq!(
         (&*failing.operation, &*failing.error),
         ("watch", "forbidden")

@@ -173,7 +173,7 @@ impl PendingReasons {
         for (group, view) in &mut status.groups {
             for (unmet, message) in state.blocks.prerequisite_errors() {
                 if let Some(unmet) = view.unmet.get_mut(&unmet) {
-                    unmet.says.push(Said {
+                    unmet.says.push(ReasonSummary {
                         executors: 0,
                         failed: false,
                         says: message,
