@@ -25,6 +25,7 @@ use std::collections::BTreeMap;
 #[must_use]
 pub fn config() -> Config {
     Config {
+        rules_version: Config::RULES_VERSION,
         seed: 0,
         jitter: true,
         engine: EngineMode::Registering,
@@ -37,13 +38,17 @@ pub fn config() -> Config {
             ramp: Ramp::Governed,
             max_in_flight: 128,
             request_timeout: Span::seconds(30),
+            api_retry_max: Span::seconds(60),
             max_pending: None,
+            max_pending_counts_queued: false,
             max_executors: None,
             start_timeout: Some(Span::seconds(600)),
             image_pull_timeout: Some(Span::seconds(3600)),
             register_timeout: Some(Span::seconds(600)),
             image_pull_patience: Some(Span::seconds(120)),
             avoid_nodes: Some(avoid_nodes()),
+            avoided_node_timeout: Some(Span::seconds(5)),
+            application_exit_codes: Vec::new(),
         },
         shrinking: ScaleDownConfig {
             pending_protection: Span::seconds(60),
@@ -70,6 +75,7 @@ pub fn config() -> Config {
             short_life: Some(Span::seconds(60)),
             quota_retry: Span::seconds(10),
             quota_retry_max: Span::seconds(120),
+            rejection_retries: Some(10),
         },
         living: LeaseConfig {
             lease_duration: Span::seconds(15),

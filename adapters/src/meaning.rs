@@ -225,6 +225,11 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
             "the server rejects the group's claims",
             "change the group's claims, or the policy that the server names",
         ],
+        Reason::CreateRejected => [
+            "create rejected",
+            "the server rejects the group's pods, which are retried every second",
+            "change the template, or the policy that the server names",
+        ],
         Reason::ServerErrors => [
             "server errors",
             "the group's creates fail with server errors or time out",

@@ -13,6 +13,10 @@ use std::collections::BTreeMap;
 /// The complete configuration of a fleet.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Config {
+    /// The version of the rules to follow, normally [`Config::RULES_VERSION`]. A flight record
+    /// stores it, so that it replays with the rules that it was written under.
+    #[serde(default)]
+    pub rules_version: u32,
     /// Seed for the jitter of retry delays.
     pub seed: u64,
     /// Whether retry delays are randomized, so that many fleets do not retry at the same time.
@@ -42,6 +46,17 @@ pub struct Config {
 }
 
 impl Config {
+    /// The current version of the rules.
+    pub const RULES_VERSION: u32 = 1;
+
+    /// Returns whether this is the config of a flight record that predates `rules_version`. Under
+    /// those rules, every rejected create is a failure and is replaced immediately, a hold ends with
+    /// all its creates at once, only a rollout ends a quota hold early, and any exit code counts
+    /// against a node.
+    pub(crate) fn has_original_rules(&self) -> bool {
+        self.rules_version == 0
+    }
+
     /// Returns the config of `group`, or `other_groups` if it has none of its own.
     #[must_use]
     pub fn group(&self, group: &str) -> &GroupConfig {
@@ -61,6 +76,7 @@ impl Config {
         self.seeing.check_all_containers = running.seeing.check_all_containers;
         self.shrinking.protect_busy = running.shrinking.protect_busy;
         self.living = running.living.clone();
+        self.rules_version = running.rules_version;
         self
     }
 
@@ -110,9 +126,16 @@ pub struct ScaleUpConfig {
     pub max_in_flight: u32,
     /// Time within which the shell must report the outcome of each action (GROW-4).
     pub request_timeout: Span,
+    /// Maximum delay before a failed request is retried (SEE-4, GROW-4). The delay starts at one
+    /// second and doubles.
+    #[serde(default = "original_api_retry_max")]
+    pub api_retry_max: Span,
     /// Maximum number of requested, created or pending executors in the fleet (GROW-2). `None`
     /// means no limit.
     pub max_pending: Option<u64>,
+    /// Whether `max_pending` includes executors that wait for a scheduling gate (GROW-2).
+    #[serde(default)]
+    pub max_pending_counts_queued: bool,
     /// Maximum number of executors in the fleet, including those being removed (GROW-2). `None`
     /// means no limit.
     pub max_executors: Option<u64>,
@@ -131,6 +154,18 @@ pub struct ScaleUpConfig {
     pub image_pull_patience: Option<Span>,
     /// When to exclude a failing node for new executors (GROW-7). `None` never excludes nodes.
     pub avoid_nodes: Option<AvoidNodes>,
+    /// If a pod that excludes nodes is unschedulable for this long, the exclusions are lifted and
+    /// the pod is replaced (GROW-7). `None` keeps them for their full duration.
+    #[serde(default)]
+    pub avoided_node_timeout: Option<Span>,
+    /// Exit codes that never count against a node, even during startup (GROW-7).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub application_exit_codes: Vec<i32>,
+}
+
+/// Returns the limit that applied to flight records without `api_retry_max`.
+fn original_api_retry_max() -> Span {
+    Span::seconds(60)
 }
 
 /// When to exclude a node for new executors (GROW-7).
@@ -232,6 +267,10 @@ pub struct FailureConfig {
     pub quota_retry: Span,
     /// Maximum delay before a group retries after exceeding a quota (FAIL-3).
     pub quota_retry_max: Span,
+    /// Number of times that a rejected create is tried again, once per second, before rejections
+    /// count as failures (FAIL-3). With `None`, they never count.
+    #[serde(default)]
+    pub rejection_retries: Option<u64>,
 }
 
 /// The policy for a fleet that exceeds its failure budget (FAIL-1).

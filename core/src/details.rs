@@ -171,6 +171,8 @@ reasons! {
         LabelsChanged => Some(Unmet::NotPermitted),
         /// The server rejects the group's claims as invalid, or a policy forbids them (CLAIM).
         ClaimRejected => Some(Unmet::NotPermitted),
+        /// The server rejects the group's pods, and the next attempt follows shortly (FAIL-3).
+        CreateRejected => Some(Unmet::BackingOff),
         /// The group's creates fail with server errors or time out (GROW-4).
         ServerErrors => Some(Unmet::Throttled),
         /// The fleet's `max_executor_hours` is reached (COST).

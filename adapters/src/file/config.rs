@@ -33,8 +33,13 @@ keys! {
         max_in_flight: u32 => growing.max_in_flight | "GROW-4" | "a whole number, at least 1" | "`128`" | "64",
         /// Timeout of each API request.
         request_timeout: Duration => growing.request_timeout | "GROW-4" | "a duration, not 0" | "`30s`" | "20s",
-        /// Maximum executors that are requested, created or pending, but not queued.
+        /// Maximum delay before a failed request or watch is retried. A Retry-After header takes
+        /// precedence.
+        api_retry_max: Duration => growing.api_retry_max | "SEE-4, GROW-4" | "a duration, at least 1s" | "`1m`" | "5s",
+        /// Maximum executors that are requested, created or pending.
         max_pending: Bound => growing.max_pending | "GROW-2" | "BOUND" | "`none`" | "50",
+        /// Whether the fleet's `max_pending` includes pods that wait for a scheduling gate.
+        max_pending_counts_queued: bool => growing.max_pending_counts_queued | "GROW-2" | "SWITCH" | "`false`" | "true",
         /// Maximum executors, including terminating ones.
         max_executors: Bound => growing.max_executors | "GROW-2" | "BOUND" | "`none`" | "1000",
         /// A scheduled pod that neither runs nor registers within this time is a startup failure.
@@ -49,6 +54,10 @@ keys! {
         image_pull_patience: OrNever => growing.image_pull_patience | "GROW-6" | "OR_NEVER" | "`2m`" | "5m",
         /// Excludes nodes on which executors keep failing.
         avoid_nodes: AvoidNodesKey => growing.avoid_nodes | "GROW-7" | "a map, or `never`" | "" | "",
+        /// Node exclusions are lifted once they have left a pod unschedulable for this long.
+        avoided_node_timeout: OrNever => growing.avoided_node_timeout | "GROW-7" | "OR_NEVER" | "`5s`" | "3m",
+        /// Exit codes that never count against a node, even during startup.
+        application_exit_codes: Vec<i32> => growing.application_exit_codes | "GROW-7" | "a list of whole numbers" | "`[]`" | "[52]",
         /// Scale-down deletes no pending pod younger than this, unless it is queued.
         pending_protection: Duration => shrinking.pending_protection | "SHRINK-1" | "DURATION" | "`60s`" | "30s",
         /// Whether Cluster Autoscaler and Karpenter may evict only idle executors.
@@ -95,10 +104,13 @@ keys! {
         /// Executors that repeatedly exit with 0 sooner are replaced with increasing delays. Use
         /// `never` if each runs one short task.
         short_life: OrNever => failing.short_life | "FAIL-2" | "OR_NEVER" | "`1m`" | "never",
-        /// Initial retry delay after exceeding a quota; doubles each time.
+        /// Initial retry delay after a full quota or another hold; doubles each time.
         quota_retry: Duration => failing.quota_retry | "FAIL-3" | "a duration, not 0" | "`10s`" | "5s",
-        /// Maximum retry delay after exceeding a quota.
+        /// Maximum retry delay after a full quota or another hold.
         quota_retry_max: Duration => failing.quota_retry_max | "FAIL-3" | "DURATION" | "`2m`" | "5m",
+        /// Retries of a rejected create, one per second, before rejections count as failures. With
+        /// `none`, they never count.
+        rejection_retries: Bound => failing.rejection_retries | "FAIL-3" | "BOUND" | "`10`" | "60",
         /// How long all executors may be idle before `on_max_idle` applies.
         max_idle: OrNever => costs.max_idle | "COST" | "a duration, not 0, or `never`" | "`never`" | "30m",
         /// Suspend the fleet until a target changes, or end it according to `shutdown`.

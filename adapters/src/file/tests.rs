@@ -382,6 +382,8 @@ group image: i, self_reporting: true, report_timeout: 0
     fleet.yaml:3:59: groups.small.report_timeout: 0 would count every worker as busy; use a value such as 30s
 config watch_idle_timeout: 0
     fleet.yaml:2:30: config.watch_idle_timeout: 0 would restart the watch continuously; use a value such as 90s
+config api_retry_max: 500ms
+    fleet.yaml:2:25: config.api_retry_max: 500ms is less than the first retry delay; use at least 1s
 config quota_retry: 3m
     fleet.yaml:2:23: config.quota_retry: 3m exceeds quota_retry_max (2m); lower it or raise quota_retry_max
 config ramp: {fixed: {size: 0, every: 1s}}
@@ -532,8 +534,6 @@ config start_timeout: never, image_pull_timeout: 2h
     fleet.yaml:2:52: config.image_pull_timeout: has no effect with start_timeout: never, which also applies to image pulls
 config image_pull_timeout: 5m
     fleet.yaml:2:30: config.image_pull_timeout: 5m is less than start_timeout (10m), and the longer timeout applies; raise it or lower start_timeout
-config relist_every: 1m
-    fleet.yaml:2:24: config.relist_every: 1m is less than watch_idle_timeout (90s), so all pods are relisted before an idle watch times out; raise it or lower watch_idle_timeout
 config watch_idle_timeout: 10m
     fleet.yaml:2:1: config.relist_every: 5m is less than watch_idle_timeout (10m), so all pods are relisted before an idle watch times out; raise it or lower watch_idle_timeout
 config stuck_after: 20s

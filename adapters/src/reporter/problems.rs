@@ -124,8 +124,8 @@ pub(super) fn collect_problems(
 /// reported as a finding or a problem.
 fn event_name(reason: Reason) -> Option<String> {
     match reason {
-        // Alerts may select this case by its released Event reason.
-        Reason::BelowMinimum => Some(variant_name(&Unmet::BackingOff)),
+        // Alerts may select these cases by their released Event reason.
+        Reason::BelowMinimum | Reason::CreateRejected => Some(variant_name(&Unmet::BackingOff)),
         Reason::Halted
         | Reason::BackingOff
         | Reason::Quota

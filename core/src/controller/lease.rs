@@ -51,9 +51,9 @@ impl LeaseScheduler {
                 third
             }
             LeaseResult::HeldByOther => Span(config.living.lease_duration.0 / 5),
-            LeaseResult::Lost | LeaseResult::Gone => retry_delay(0),
+            LeaseResult::Lost | LeaseResult::Gone => retry_delay(config, 0),
             LeaseResult::Failed(_) => {
-                let delay = retry_delay(self.tries).min(third);
+                let delay = retry_delay(config, self.tries).min(third);
                 self.tries = self.tries.saturating_add(1);
                 delay
             }

@@ -133,7 +133,8 @@ impl ListWatch {
             let silent_for = self.watch.take().map(|open| at.since(open.last_activity));
             // Proxies close idle watches. That is not an error, however often it happens, so reset
             // the backoff.
-            if *end == WatchEnd::Closed && silent_for >= Some(retry_delay(self.watch_tries)) {
+            if *end == WatchEnd::Closed && silent_for >= Some(retry_delay(config, self.watch_tries))
+            {
                 self.watch_tries = 0;
             }
             let expired = *end == WatchEnd::Expired;
@@ -159,9 +160,9 @@ impl ListWatch {
     }
 
     /// Cuts the list and watch backoffs short, because the server is reachable again.
-    pub fn on_reachable(&mut self, at: Time) {
+    pub fn on_reachable(&mut self, config: &Config, at: Time) {
         self.list_after = self.list_after.min(at);
-        self.watch_after = self.watch_after.min(at.after(retry_delay(0)));
+        self.watch_after = self.watch_after.min(at.after(retry_delay(config, 0)));
         self.list_tries = 0;
         self.watch_tries = 0;
     }
@@ -219,7 +220,7 @@ impl ListWatch {
     }
 
     fn backoff(&mut self, config: &Config, tries: u8) -> Span {
-        let full = retry_delay(tries);
+        let full = retry_delay(config, tries);
         if !config.jitter {
             return full;
         }

@@ -206,10 +206,10 @@ impl Controller {
             Input::Watched { event, .. } => self.list_watch.on_watch_event(&self.config, at, event),
             Input::Lease(event) => {
                 self.handle_lease_event(at, event);
-                self.shutdown.on_lease_event(at, event);
+                self.shutdown.on_lease_event(&self.config, at, event);
                 // The server is reachable again, so cut the list and watch backoffs short.
                 if let LeaseResult::Held { .. } | LeaseResult::Renewed { .. } = event {
-                    self.list_watch.on_reachable(at);
+                    self.list_watch.on_reachable(&self.config, at);
                 }
             }
             Input::Relist => self.list_watch.relist(at),

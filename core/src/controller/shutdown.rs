@@ -3,6 +3,7 @@
 
 use super::Controller;
 use crate::{
+    config::Config,
     input::{LeaseResult, Shutdown},
     output::{LeaseOperation, Output},
     plan::WakeReason,
@@ -57,7 +58,7 @@ impl ShutdownState {
         }
     }
 
-    pub fn on_lease_event(&mut self, at: Time, event: &LeaseResult) {
+    pub fn on_lease_event(&mut self, config: &Config, at: Time, event: &LeaseResult) {
         if !matches!(
             self.stage,
             Stage::Lease {
@@ -69,7 +70,7 @@ impl ShutdownState {
         }
         self.stage = Stage::Finished;
         if let LeaseResult::Failed(_) = event {
-            let after = at.after(retry_delay(self.tries));
+            let after = at.after(retry_delay(config, self.tries));
             self.tries = self.tries.saturating_add(1);
             self.stage = Stage::Lease {
                 requested: false,

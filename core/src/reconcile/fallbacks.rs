@@ -5,10 +5,7 @@ use super::{GroupSummary, Planner, roll::pick_by_policy};
 use crate::{
     output::Why,
     plan::WakeReason,
-    snapshot::{
-        groups::Tally,
-        record::{Executor, Write},
-    },
+    snapshot::record::{Executor, Write},
     types::{ExecutorId, Time},
 };
 
@@ -112,7 +109,7 @@ impl<'a> Planner<'a> {
                 state.tally.pending.into(),
                 0,
             ),
-            (or_unlimited(pending), self.sum(Tally::unqueued_pending), 0),
+            (or_unlimited(pending), self.fleet_pending(), 0),
             (or_unlimited(growing.max_executors), total, stopping),
         ];
         // If a limit is already exceeded, deleting one executor frees no capacity.

@@ -8,7 +8,6 @@ use crate::{
     output::{Action, Why},
     plan::{Decision, WakeReason},
     snapshot::{
-        groups::{HoldReason, Tally},
         record::{Executor, Write},
         startup::Backoff,
     },
@@ -35,9 +34,8 @@ struct Demand<'a> {
     pending_capacity: u64,
     batch_capacity: u32,
     batch_next: Option<Time>,
-    /// FAIL-3: set if the group is limited to one create at a time after a hold, with the hold's
-    /// reason.
-    single_create_reason: Option<Reason>,
+    /// FAIL-3: set if the group's creates in flight are limited after a hold.
+    limit_reason: Option<Reason>,
     /// Number of new executors that are rollout replacements, and so exceed the target temporarily
     /// (ROLL).
     surge: u64,
@@ -144,7 +142,7 @@ impl<'a> Planner<'a> {
                 let (reason, until) = match &effective.probing {
                     Some(probing) => (Reason::BackingOff, probing.next),
                     None => (
-                        effective.single_create_reason.unwrap_or(Reason::Ramp),
+                        effective.limit_reason.unwrap_or(Reason::Ramp),
                         effective.batch_next,
                     ),
                 };
@@ -172,11 +170,10 @@ impl<'a> Planner<'a> {
         let max_pending = group_config.max_pending.unwrap_or(u64::MAX);
         let surge = summary.rolls.iter().filter(|(_, new)| new.is_none());
         let (batch_capacity, batch_next) = state.batch_capacity(config, now);
-        let single_create_reason = state.single_create_reason().map(HoldReason::reason);
-        let single_create_limit = match single_create_reason {
-            Some(_) => 1_u32.saturating_sub(tally.create_in_flight),
-            None => u32::MAX,
-        };
+        let (limit, limit_reason) = state.create_limit().unzip();
+        let in_flight_capacity = limit.map_or(u32::MAX, |limit| {
+            limit.saturating_sub(tally.create_in_flight)
+        });
         let backoff = state.startup.backoff.as_ref();
         Some(Demand {
             summary,
@@ -187,9 +184,9 @@ impl<'a> Planner<'a> {
             reserved: state.reserved_slots.min(missing),
             probes_template: self.check_template_probe_due(summary),
             pending_capacity: max_pending.saturating_sub(u64::from(tally.pending)),
-            batch_capacity: batch_capacity.min(single_create_limit),
+            batch_capacity: batch_capacity.min(in_flight_capacity),
             batch_next,
-            single_create_reason,
+            limit_reason,
             surge: surge.count() as u64,
             probing: backoff.map(|backoff| Probing::new(backoff, &config.failing, now)),
             supply: None,
@@ -312,7 +309,7 @@ impl<'a> Planner<'a> {
         };
         let reserved: u64 = self.groups.iter().map(reserved_until_terminated).sum();
         let existing = self.sum(|tally| tally.counting + tally.stopping);
-        let used = self.sum(Tally::unqueued_pending) + self.count_released_pending();
+        let used = self.fleet_pending() + self.count_released_pending();
         Capacity {
             window: window.saturating_sub(snapshot.limiter.creates_in_flight),
             pending: pending.saturating_sub(used + reserved),
@@ -476,7 +473,7 @@ impl Capacity {
             Some((Reason::IdsExhausted, None))
         } else if demand.batch_capacity == 0 {
             Some((
-                demand.single_create_reason.unwrap_or(Reason::Ramp),
+                demand.limit_reason.unwrap_or(Reason::Ramp),
                 demand.batch_next,
             ))
         } else if self.window == 0 {

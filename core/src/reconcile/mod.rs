@@ -191,11 +191,19 @@ impl<'a> Planner<'a> {
             .sum()
     }
 
+    /// GROW-2: returns the number of executors that count toward the fleet's `max_pending`.
+    fn fleet_pending(&self) -> u64 {
+        match self.config.growing.max_pending_counts_queued {
+            true => self.sum(|tally| tally.pending),
+            false => self.sum(Tally::unqueued_pending),
+        }
+    }
+
     /// GROW-2: returns whether more executors are pending than the fleet's `max_pending`, as
     /// happens when a queue admits many at once.
     fn is_over_pending_cap(&self) -> bool {
         let limit = self.config.growing.max_pending;
-        limit.is_some_and(|limit| self.sum(Tally::unqueued_pending) > limit)
+        limit.is_some_and(|limit| self.fleet_pending() > limit)
     }
 
     /// GROW-4: returns whether all writes are paused. If so, also requests a wake-up for the end of

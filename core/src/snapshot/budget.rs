@@ -18,7 +18,7 @@ pub(crate) struct FailureBudget {
     /// an earlier incarnation may predate this controller's start.
     pub failures: Vector<(Moment, Group)>,
     /// Failures within the window that do not count against the budget: creates that were rejected
-    /// while other groups were active.
+    /// while other groups were active, and failures on a node whose exclusion had to be lifted.
     #[serde(default)]
     #[serde(rename = "spared")]
     pub exempt: Vector<(Moment, Group)>,

@@ -86,7 +86,12 @@ impl Reducer<'_> {
         let Some(claim) = claim else {
             return true;
         };
-        let next_retry = |tries: u8| (self.now.after(retry_delay(tries)), tries.saturating_add(1));
+        let next_retry = |tries: u8| {
+            (
+                self.now.after(retry_delay(self.config, tries)),
+                tries.saturating_add(1),
+            )
+        };
         match (claim.phase, outcome) {
             (ClaimPhase::Creating { .. }, Outcome::Done { .. }) => {
                 self.set_refused_finding("create claim", false);

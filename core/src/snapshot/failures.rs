@@ -42,10 +42,16 @@ impl<S: Scope> Reducer<'_, S> {
         if self.is_hired(executor) {
             return;
         }
-        self.count_node_failure(executor, cause);
         let group = executor.group.clone();
+        if let Cause::CreateRejected { reason } = cause
+            && !self.config.has_original_rules()
+            && !self.record_rejection(id, &group, reason)
+        {
+            return;
+        }
+        let on_failing_node = self.count_node_failure(executor, cause);
         if cause.is_failure() {
-            self.count_failure(&group, cause);
+            self.count_failure(&group, cause, on_failing_node);
         }
         let (failing, now) = (&self.config.failing, self.now);
         self.groups.change(&group, |state| {
@@ -143,14 +149,14 @@ impl<S: Scope> Reducer<'_, S> {
     }
 
     /// GROW-7: counts an executor's end against its node if the executor failed or the kubelet
-    /// rejected it.
-    pub(super) fn count_node_failure(&mut self, executor: &Executor, cause: &Cause) {
+    /// rejected it. Returns `true` if the node was known to fail, and was used only because no other
+    /// node had room.
+    fn count_node_failure(&mut self, executor: &Executor, cause: &Cause) -> bool {
         let node = executor.node.as_ref();
         let Some((node, avoid)) = node.zip(self.config.growing.avoid_nodes) else {
-            return;
+            return false;
         };
-        // An OOM kill would happen on any node, so it does not count against this one.
-        let failed = cause.is_failure() && *cause != Cause::OomKilled;
+        let failed = cause.is_failure() && !self.is_application_error(executor, cause);
         let termination_reason = executor.termination_reason.as_ref();
         let refused = termination_reason.is_some_and(|termination_reason| {
             let evidence = &termination_reason.evidence;
@@ -159,7 +165,21 @@ impl<S: Scope> Reducer<'_, S> {
         });
         if failed || refused {
             let now = self.now;
-            self.nodes.record_failure(&avoid, now, node);
+            return self.nodes.record_failure(&avoid, now, node);
+        }
+        false
+    }
+
+    /// GROW-7: returns whether the failure would have happened on any node. An executor that has
+    /// started successfully has shown that its node works.
+    fn is_application_error(&self, executor: &Executor, cause: &Cause) -> bool {
+        match cause {
+            Cause::OomKilled => true,
+            Cause::AppFailed { exit_code } if !self.config.has_original_rules() => {
+                let codes = &self.config.growing.application_exit_codes;
+                executor.was_healthy || exit_code.is_some_and(|code| codes.contains(&code))
+            }
+            _ => false,
         }
     }
 
@@ -184,11 +204,11 @@ impl<S: Scope> Reducer<'_, S> {
         }
     }
 
-    pub(super) fn count_failure(&mut self, group: &Group, cause: &Cause) {
+    fn count_failure(&mut self, group: &Group, cause: &Cause, on_failing_node: bool) {
         let (limit, now) = (self.max_failures(), self.now);
         self.groups.change(group, |state| state.failures += 1);
-        let is_exempt =
-            matches!(cause, Cause::CreateRejected { .. }) && self.has_other_active_group(group);
+        let is_exempt = on_failing_node
+            || matches!(cause, Cause::CreateRejected { .. }) && self.has_other_active_group(group);
         let budget = &mut self.budget;
         let (history, max_kept) = match is_exempt {
             true => (&mut budget.exempt, RETAINED_FAILURES as u64),

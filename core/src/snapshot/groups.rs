@@ -2,7 +2,8 @@
 
 use super::{
     costs::UsageMeter, extra_resources::ExtraResources, fallbacks::TemplateSelection, gang::Gang,
-    index::RemovalCandidates, restart_backoff::RestartBackoff, startup::Startup,
+    index::RemovalCandidates, rejections::Rejections, restart_backoff::RestartBackoff,
+    startup::Startup,
 };
 use crate::{
     config::{Config, Ramp, Roll},
@@ -98,8 +99,7 @@ impl Tally {
         self.healthy - self.unavailable
     }
 
-    /// GROW-2: returns the number of pending executors that are not queued. Only these count toward
-    /// the fleet's `max_pending`.
+    /// GROW-2: returns the number of pending executors that are not queued.
     pub fn unqueued_pending(&self) -> u32 {
         self.pending.saturating_sub(self.queued)
     }
@@ -228,9 +228,13 @@ pub(crate) struct GroupState {
     pub failures: u32,
     /// FAIL-3: a hold that temporarily stops the group's creates.
     pub hold: Option<Hold>,
-    /// FAIL-3: the time from which quota usage no longer includes the last pod that a rollout
-    /// removed.
+    /// FAIL-3: the time from which quota usage no longer includes the last pod that ended.
     pub quota_updated_at: Option<Time>,
+    /// FAIL-3: the group's limit on creates in flight after a hold for its quota or namespace. It
+    /// starts at 1 and grows with each success, so that few creates are wasted on a full quota.
+    pub slow_start: Option<u32>,
+    /// FAIL-3: the rejected creates since the last successful one.
+    pub rejections: Rejections,
     /// GROW-4 (fixed ramp): the start time of the current batch and the number of creates issued in
     /// it.
     pub batch: Option<(Time, u32)>,
@@ -280,10 +284,23 @@ pub(crate) struct Hold {
     pub last_covered_action: ActionId,
     #[serde(rename = "why")]
     pub reason: HoldReason,
-    /// Whether a create has succeeded since the hold began, or a rollout has freed quota. If so,
+    /// Whether a create has succeeded since the hold began, or a pod has freed quota. If so,
     /// the next hold starts at the shortest delay again.
     #[serde(rename = "anew")]
     pub succeeded_since: bool,
+}
+
+impl Hold {
+    /// Returns a first hold, which covers the actions up to `newest`.
+    pub fn new(until: Time, newest: ActionId, reason: HoldReason) -> Self {
+        Self {
+            until,
+            tries: 0,
+            last_covered_action: newest,
+            reason,
+            succeeded_since: false,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -294,6 +311,8 @@ pub(crate) enum HoldReason {
     ClaimRejected,
     /// Either of the previous two. Occurs only in the flight records of earlier versions.
     NotPermitted,
+    /// The server rejects the group's pods.
+    CreateRejected,
     /// The server fails the group's creates or does not respond to them (GROW-4).
     Failing,
     /// The server is throttling or failing all requests.
@@ -309,6 +328,7 @@ impl HoldReason {
             Self::Denied(denial) => denial.reason(),
             Self::ClaimRejected => Reason::ClaimRejected,
             Self::NotPermitted => Reason::NotPermitted,
+            Self::CreateRejected => Reason::CreateRejected,
             Self::Failing => Reason::ServerErrors,
             Self::Throttled => Reason::Throttled,
             Self::Unreachable => Reason::Unreachable,
@@ -338,7 +358,7 @@ impl GroupState {
     }
 
     /// FAIL-3: returns the hold's reason if the group is limited to one create at a time. This
-    /// applies after a hold for server errors or missing permissions until a create succeeds, so
+    /// applies after a hold for server errors, denials or rejections until a create succeeds, so
     /// that hanging or failing creates do not take capacity from other groups.
     pub fn single_create_reason(&self) -> Option<HoldReason> {
         let hold = self.hold.as_ref().filter(|hold| !hold.succeeded_since)?;
@@ -348,13 +368,35 @@ impl GroupState {
                 | HoldReason::Denied(_)
                 | HoldReason::ClaimRejected
                 | HoldReason::NotPermitted
+                | HoldReason::CreateRejected
         );
         may_hang.then_some(hold.reason)
     }
 
+    /// FAIL-3: returns the group's own limit on creates in flight, if it has one, and the reason to
+    /// report for the creates that it delays.
+    pub fn create_limit(&self) -> Option<(u32, Reason)> {
+        if let Some(reason) = self.single_create_reason() {
+            return Some((1, reason.reason()));
+        }
+        let limit = self.slow_start?;
+        let reason = self.hold.map_or(Reason::Ramp, |hold| hold.reason.reason());
+        Some((limit, reason))
+    }
+
+    /// FAIL-3: records a successful create.
+    pub fn on_created(&mut self, config: &Config, now: Time) {
+        self.rejections = Rejections::default();
+        self.reset_hold_backoff(now);
+        if self.hold.is_none() {
+            let limit = self.slow_start.map(|limit| limit + 1);
+            self.slow_start = limit.filter(|limit| *limit < config.growing.max_in_flight);
+        }
+    }
+
     /// FAIL-3: resets the hold's backoff after a successful create. An active hold is not
     /// shortened, because a request sent before the hold says nothing about the current quota.
-    pub fn reset_hold_backoff(&mut self, now: Time) {
+    fn reset_hold_backoff(&mut self, now: Time) {
         match &mut self.hold {
             Some(hold) if hold.until > now => hold.succeeded_since = true,
             _ => self.hold = None,
@@ -370,8 +412,14 @@ impl GroupState {
         newest: ActionId,
         reason: HoldReason,
     ) {
+        if matches!(reason, HoldReason::Quota | HoldReason::NamespaceGone)
+            && !config.has_original_rules()
+        {
+            self.slow_start = Some(1);
+        }
         let tries = match &self.hold {
             Some(hold) if hold.reason == HoldReason::Failing => 0,
+            Some(hold) if hold.reason == HoldReason::CreateRejected => 0,
             Some(hold) if action <= hold.last_covered_action && hold.until > now => return,
             Some(hold) if hold.succeeded_since => 0,
             Some(hold) => hold.tries.saturating_add(1),
@@ -402,13 +450,7 @@ impl GroupState {
             hold.until > now && (action <= hold.last_covered_action || hold.until >= until)
         };
         if !self.hold.as_ref().is_some_and(is_covered) {
-            self.hold = Some(Hold {
-                until,
-                tries: 0,
-                last_covered_action: newest,
-                reason: HoldReason::Failing,
-                succeeded_since: false,
-            });
+            self.hold = Some(Hold::new(until, newest, HoldReason::Failing));
         }
     }
 

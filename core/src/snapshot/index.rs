@@ -347,7 +347,7 @@ impl<S: Scope> Reducer<'_, S> {
             cleanup: due && executor.has_ended(),
             create,
             relist: relist || stuck,
-            released_pending: is_released_pending(executor, class),
+            released_pending: is_released_pending(config, executor, class),
             stuck: stuck || (overdue && executor.has_ended()),
             running: counts && class == Some(Class::Running) && executor.node.is_some(),
             claims: match executor.pod {
@@ -398,7 +398,7 @@ pub(super) fn drain_ends_at(config: &Config, executor: &Executor) -> Option<Time
     }
 }
 
-fn is_released_pending(executor: &Executor, class: Option<Class>) -> bool {
+fn is_released_pending(config: &Config, executor: &Executor, class: Option<Class>) -> bool {
     matches!(
         executor.lifecycle,
         Lifecycle::MarkedForDeletion {
@@ -409,7 +409,7 @@ fn is_released_pending(executor: &Executor, class: Option<Class>) -> bool {
         class,
         Some(Class::Requested | Class::Created | Class::Pending)
     ) && !executor.delete_issued
-        && !executor.is_queued()
+        && (config.growing.max_pending_counts_queued || !executor.is_queued())
 }
 
 fn victim_key(config: &Config, executor: &Executor) -> Option<(Rank, Moment)> {

@@ -88,12 +88,17 @@ impl Reducer<'_> {
                 if self.missing.remove(id).is_some() {
                     return;
                 }
-                let gone = self.change(*id, |_, executor| {
+                let pod = self.change(*id, |_, executor| {
                     executor.lifecycle = Lifecycle::Ended { reported: true };
-                    executor.pod == Pod::Gone
+                    (executor.pod == Pod::Gone, executor.is_finished())
                 });
-                if gone == Some(true) {
-                    self.forget(*id);
+                match pod {
+                    Some((true, _)) => self.forget(*id),
+                    // A finished pod uses no quota, however long it takes to delete.
+                    Some((_, true)) if !self.config.has_original_rules() => {
+                        self.reuse_freed_quota(*id);
+                    }
+                    _ => {}
                 }
             }
             Notice::Refuse { executor } => {
@@ -213,6 +218,13 @@ impl Reducer<'_> {
                     && matches!(cause, Cause::StartTimeout | Cause::Released)
                 {
                     reducer.mark_claims_suspect(executor.claims());
+                }
+                if rule == Why::Grow6
+                    && startup_phase == Some(StartupPhase::NodesExcluded)
+                    && cause == Cause::Released
+                    && reducer.config.growing.avoided_node_timeout.is_some()
+                {
+                    reducer.nodes.lift_exclusions(now);
                 }
                 if !cannot_start {
                     reducer.count_excess_delete();

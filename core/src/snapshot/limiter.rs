@@ -11,8 +11,7 @@ use crate::{
 use serde::{Deserialize, Serialize};
 
 const INITIAL_WINDOW: u32 = 8;
-const INITIAL_HOLD: Span = Span::seconds(1);
-const MAX_HOLD: Span = Span::seconds(60);
+const MAX_RETRY_AFTER: Span = Span::seconds(60);
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct ConcurrencyLimiter {
@@ -95,11 +94,11 @@ impl ConcurrencyLimiter {
         *in_flight = in_flight.saturating_sub(1);
         match response.outcome {
             Outcome::Refused(Refusal::Throttled { retry_after_ms }) => {
-                self.pause_writes(now, HoldReason::Throttled, retry_after_ms.map(Span));
+                self.pause_writes(config, now, HoldReason::Throttled, retry_after_ms.map(Span));
                 self.halve_window(response, newest);
             }
             Outcome::Refused(Refusal::NotSent(_) | Refusal::Unauthorized) => {
-                self.pause_writes(now, HoldReason::Unreachable, None);
+                self.pause_writes(config, now, HoldReason::Unreachable, None);
             }
             Outcome::Unclear(Error {
                 failure: Server(_) | Throttled,
@@ -110,7 +109,7 @@ impl ConcurrencyLimiter {
                 if self.record_server_error(&response.source)
                     || response.source.verb == Verb::Delete
                 {
-                    self.pause_writes(now, HoldReason::Throttled, None);
+                    self.pause_writes(config, now, HoldReason::Throttled, None);
                 }
                 self.halve_window(response, newest);
             }
@@ -157,14 +156,20 @@ impl ConcurrencyLimiter {
 
     /// Pauses all writes. Failures during a hold belong to the same incident and do not extend it,
     /// unless they have a Retry-After.
-    fn pause_writes(&mut self, now: Time, reason: HoldReason, retry_after: Option<Span>) {
+    fn pause_writes(
+        &mut self,
+        config: &Config,
+        now: Time,
+        reason: HoldReason,
+        retry_after: Option<Span>,
+    ) {
         let span = match retry_after {
             // Cap Retry-After: a maintenance page may specify hours although the server is back
             // much sooner.
-            Some(span) => span.min(MAX_HOLD),
+            Some(span) => span.min(MAX_RETRY_AFTER),
             None if self.active_hold(now).is_some() => return,
             None => {
-                let span = INITIAL_HOLD.doubled(self.tries, MAX_HOLD);
+                let span = retry_delay(config, self.tries);
                 self.tries = self.tries.saturating_add(1);
                 span
             }
@@ -195,10 +200,10 @@ pub(crate) struct Response<'a> {
 }
 
 pub(super) const INITIAL_RETRY_DELAY: Span = Span::seconds(1);
-const MAX_RETRY_DELAY: Span = Span::seconds(60);
 
 /// SEE-4: returns the exponential backoff delay for retries that have no configured delay of their
 /// own.
-pub(crate) fn retry_delay(tries: u8) -> Span {
-    INITIAL_RETRY_DELAY.doubled(tries, MAX_RETRY_DELAY)
+pub(crate) fn retry_delay(config: &Config, tries: u8) -> Span {
+    let max = config.growing.api_retry_max.max(INITIAL_RETRY_DELAY);
+    INITIAL_RETRY_DELAY.doubled(tries, max)
 }

@@ -40,6 +40,7 @@ mod quota;
 mod recent;
 pub(crate) mod record;
 mod records;
+mod rejections;
 mod responses;
 mod restart_backoff;
 pub(crate) mod startup;

@@ -35,6 +35,8 @@ pub(crate) struct Nodes {
     failed: Vector<(Time, u64)>,
     /// Nodes that new executors avoid, each with the time its exclusion ends.
     excluded: OrdMap<Name, Time>,
+    /// Nodes whose exclusion was lifted early, each with the time it would have ended.
+    lifted: OrdMap<Name, Time>,
 }
 
 /// The serialized form of [`Nodes`]. The other fields are rebuilt from it.
@@ -45,6 +47,7 @@ struct Stored {
     known: OrdMap<u64, Arc<Node>>,
     #[serde(rename = "left_out")]
     excluded: OrdMap<Name, Time>,
+    lifted: OrdMap<Name, Time>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -95,6 +98,7 @@ impl From<Stored> for Nodes {
             known: stored.known.into_iter().collect(),
             failed,
             excluded: stored.excluded,
+            lifted: stored.lifted,
         }
     }
 }
@@ -105,6 +109,7 @@ impl From<Nodes> for Stored {
             running: nodes.running,
             known: nodes.known.into_iter().collect(),
             excluded: nodes.excluded,
+            lifted: nodes.lifted,
         }
     }
 }
@@ -115,6 +120,7 @@ impl PartialEq for Nodes {
         self.known == other.known
             && self.running == other.running
             && self.excluded == other.excluded
+            && self.lifted == other.lifted
     }
 }
 
@@ -165,8 +171,9 @@ impl Nodes {
     }
 
     /// Records that an executor failed on the node or was rejected by it, and excludes the node if
-    /// that happens too often.
-    pub fn record_failure(&mut self, avoid: &AvoidNodes, now: Time, node: &Name) {
+    /// that happens too often. One failure is enough if its exclusion was lifted early. Returns `true`
+    /// in that case, unless executors fail on the other nodes too.
+    pub fn record_failure(&mut self, avoid: &AvoidNodes, now: Time, node: &Name) -> bool {
         let threshold = usize::try_from(avoid.after).unwrap_or(usize::MAX);
         let hash = hash_name(node);
         let (before, over_threshold) = self.update_node(now, hash, |known| {
@@ -191,8 +198,9 @@ impl Nodes {
             };
             self.failed = self.failed.iter().copied().filter(newest).collect();
         }
-        if !over_threshold {
-            return;
+        let was_lifted = self.lifted.get(node).is_some_and(|until| *until > now);
+        if !over_threshold && !was_lifted {
+            return false;
         }
         let excluded = self.excluded(now);
         let mut excluded: OrdMap<Name, Time> = excluded
@@ -203,6 +211,17 @@ impl Nodes {
             excluded.insert(node.clone(), now.after(avoid.lasts));
             self.excluded = excluded;
         }
+        was_lifted && self.are_other_nodes_healthy(avoid, now, hash)
+    }
+
+    /// Ends all exclusions early, because they leave a pod without any node.
+    pub fn lift_exclusions(&mut self, now: Time) {
+        if self.excluded.is_empty() {
+            return;
+        }
+        let excluded = std::mem::take(&mut self.excluded);
+        let nodes = std::mem::take(&mut self.lifted).into_iter().chain(excluded);
+        self.lifted = nodes.filter(|(_, until)| *until > now).collect();
     }
 
     /// Returns whether executors are healthy on most other nodes. If they fail there too, this node
@@ -233,6 +252,7 @@ impl Nodes {
     /// Ends all node exclusions.
     pub fn clear_exclusions(&mut self) {
         self.excluded = OrdMap::new();
+        self.lifted = OrdMap::new();
     }
 
     /// At the size limit, drops the least recently updated nodes, except those with running

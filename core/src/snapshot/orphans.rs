@@ -228,7 +228,7 @@ impl Reducer<'_> {
                     self.abandon_claims(&claims);
                     return self.on_orphan_gone(id, revision);
                 }
-                sent.retry_after_failure(now, outcome)
+                sent.retry_after_failure(self.config, now, outcome)
             }
             Outcome::Absent | Outcome::Conflict => return self.on_orphan_gone(id, revision),
             // The request was never sent, so it does not count as an attempt.
@@ -238,7 +238,7 @@ impl Reducer<'_> {
                 tries: sent.tries,
                 unclear: false,
             },
-            outcome => sent.retry_after_failure(now, outcome),
+            outcome => sent.retry_after_failure(self.config, now, outcome),
         };
         self.change_orphan_write(id, |write| *write = next_write);
     }

@@ -42,7 +42,7 @@ impl<K: Ord + Clone, V: Clone> Records<K, V> {
         self.0.len()
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> {
         self.0.iter().map(|(key, record)| (key, &**record))
     }
 

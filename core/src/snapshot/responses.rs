@@ -8,6 +8,7 @@ use super::{
     observe::close_write,
     orphans::{OrphanKind, OrphanPod},
     record::{CreateResponse, Executor, Lifecycle, Pod, Sent, TerminationReason, Write, WriteKind},
+    rejections::NAME_TAKEN,
 };
 use crate::{
     input::Failure,
@@ -138,7 +139,7 @@ impl Reducer<'_> {
             }
             Outcome::Unclear(error) => {
                 let (now, newest) = (self.now, self.newest_action);
-                let at = now.after(retry_delay(sent.tries));
+                let at = now.after(retry_delay(self.config, sent.tries));
                 let held_until = match error.failure {
                     Failure::Server(_) | Failure::Throttled => Some(at),
                     // A single lost response does not justify holding the group.
@@ -188,8 +189,9 @@ impl Reducer<'_> {
                 });
                 executor.pod = Pod::Unseen { response };
             }
+            let config = reducer.config;
             if let Some(state) = reducer.groups.get_mut(&executor.group) {
-                state.reset_hold_backoff(now);
+                state.on_created(config, now);
             }
         });
         true
@@ -207,7 +209,7 @@ impl Reducer<'_> {
         };
         if !ours {
             self.findings.raise(Finding::NameTaken(view.name.clone()));
-            return self.on_create_failed(id, rejected("name_taken"), None);
+            return self.on_create_failed(id, rejected(NAME_TAKEN), None);
         }
         if !self.on_created(id, Some(view.revision), Some(&view.uid)) {
             return self.add_orphan(id, view, OrphanKind::Ghost);
@@ -237,7 +239,7 @@ impl Reducer<'_> {
                 return self.schedule_create_retry(id, held_until, sent);
             }
             Refusal::Quota(_) if self.may_have_raced_quota(id, sent.at) => {
-                return self.schedule_create_retry(id, now.after(INITIAL_RETRY_DELAY), sent);
+                return self.retry_after_quota_update(id, sent);
             }
             Refusal::Quota(_) => HoldReason::Quota,
             Refusal::NotPermitted(denial, _) => HoldReason::Denied(*denial),
@@ -352,7 +354,7 @@ impl Reducer<'_> {
                 });
                 return;
             }
-            outcome => sent.retry_after_failure(now, outcome),
+            outcome => sent.retry_after_failure(self.config, now, outcome),
         };
         let done = matches!(outcome, Outcome::Done { .. });
         self.change(id, |reducer, executor| {

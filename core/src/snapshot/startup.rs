@@ -60,9 +60,12 @@ impl Backoff {
 
     /// Returns when the next probe is due.
     pub fn due(&self, failing: &FailureConfig) -> Time {
+        self.since.after(self.delay(failing))
+    }
+
+    fn delay(&self, failing: &FailureConfig) -> Span {
         let tries = u8::try_from(self.probes).unwrap_or(u8::MAX);
-        let wait = failing.backoff_first.doubled(tries, failing.backoff_max);
-        self.since.after(wait)
+        failing.backoff_first.doubled(tries, failing.backoff_max)
     }
 }
 
@@ -83,6 +86,18 @@ impl Startup {
         self.failures.record(now, failing.backoff_window);
         if self.failures.0.len() >= usize::try_from(failing.backoff_after).unwrap_or(usize::MAX) {
             self.back_off(now);
+        }
+    }
+
+    /// If the executor is the probe, makes the next probe due immediately, as if this one had never
+    /// been created.
+    pub fn cancel_probe(&mut self, failing: &FailureConfig, now: Time, id: ExecutorId) {
+        if let Some(backoff) = &mut self.backoff
+            && backoff.probe == Some(id)
+        {
+            backoff.probe = None;
+            backoff.probes = backoff.probes.saturating_sub(1);
+            backoff.since = Moment::from(now).before(backoff.delay(failing));
         }
     }
 

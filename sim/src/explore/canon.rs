@@ -598,8 +598,8 @@ impl SerializeStruct for Fields<'_, '_> {
         key: &'static str,
         value: &T,
     ) -> SerializeResult {
-        // The config is the same in all states.
-        if key == "config" {
+        // The config is the same in all states, and the explored cluster has no quota.
+        if matches!(key, "config" | "quota_updated_at") {
             return Ok(());
         }
         let Some(struct_name) = self.struct_name else {

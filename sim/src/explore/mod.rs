@@ -132,6 +132,7 @@ impl Scope {
         config.failing.backoff_first = MAX_TIMEOUT;
         config.failing.backoff_max = MAX_TIMEOUT;
         config.failing.short_life = None;
+        config.failing.rejection_retries = Some(0);
         config.growing.avoid_nodes = None;
         config.other_groups.shrink = Shrink::Idle { timeout: Span(0) };
         config

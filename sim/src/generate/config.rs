@@ -102,6 +102,17 @@ pub(super) fn generate_independent(seed: u64, config: &mut Config) {
     if Generator::named_stream(seed, "on_max_failures").percent(20) {
         config.failing.on_max_failures = FailurePolicy::BackOff;
     }
+    let stream = |name| Generator::named_stream(seed, name);
+    config.failing.rejection_retries =
+        stream("rejection_retries").choose(&[Some(0), Some(0), Some(3), Some(10), None]);
+    let growing = &mut config.growing;
+    growing.api_retry_max = stream("api_retry_max").choose(&[2, 60, 60, 60].map(Span::seconds));
+    growing.max_pending_counts_queued = stream("max_pending_counts_queued").percent(30);
+    growing.avoided_node_timeout =
+        stream("avoided_node_timeout").choose(&[Some(Span::seconds(5)), Some(Span(0)), None]);
+    if stream("application_exit_codes").percent(20) {
+        growing.application_exit_codes = vec![1];
+    }
 }
 
 /// Generates the values that limit each group's rollouts.

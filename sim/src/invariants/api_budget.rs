@@ -6,13 +6,11 @@ use super::{
     executor::{uid_of, verb},
     violated,
 };
-use evenkeel::core::{Output, output::Action};
+use evenkeel::core::{Config, Output, output::Action};
 use std::collections::BTreeMap;
 
 /// Backoff after the first failure of a write.
 const MIN_BACKOFF_MS: u64 = 1000;
-/// Maximum backoff between retries of a write.
-const MAX_BACKOFF_MS: u64 = 60_000;
 /// Number of lists or watches that a converged fleet may request in addition to the expected ones.
 const EXTRA_REQUESTS: u64 = 3;
 
@@ -69,7 +67,7 @@ impl Invariant for ApiBudget {
                             u64::from(failed.count)
                                 > 2 + now.since(failed.first_failed_at).0 / MIN_BACKOFF_MS
                         }
-                        _ => now.since(at).0 + 1 < backoff_ms(failed.count),
+                        _ => now.since(at).0 + 1 < backoff_ms(&ground_truth.config, failed.count),
                     };
                     if too_soon {
                         return violated(format!(
@@ -152,9 +150,11 @@ impl Invariant for ApiBudget {
 }
 
 /// Returns the required backoff after the given number of consecutive failures.
-fn backoff_ms(failures: u32) -> u64 {
+fn backoff_ms(config: &Config, failures: u32) -> u64 {
     let doubled = 1u64
         .checked_shl(failures.saturating_sub(1))
         .unwrap_or(u64::MAX);
-    MIN_BACKOFF_MS.saturating_mul(doubled).min(MAX_BACKOFF_MS)
+    MIN_BACKOFF_MS
+        .saturating_mul(doubled)
+        .min(config.growing.api_retry_max.0)
 }

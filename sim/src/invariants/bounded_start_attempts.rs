@@ -104,7 +104,10 @@ impl Invariant for BoundedStartAttempts {
                 Unmet::WaitingForAnswer,
                 Unmet::WaitingForSchedule,
             ];
-            if !reasons.iter().any(|reason| status.short_for(*reason) > 0) {
+            // COST: a fleet that has spent its budget creates no probe, so the budget is the reason.
+            let is_out_of_budget = converged.is_budget_exhausted(ground_truth)
+                && status.short_for(Unmet::MaxExecutors) > 0;
+            if !is_out_of_budget && !reasons.iter().any(|reason| status.short_for(*reason) > 0) {
                 return violated(format!(
                     "group {group} can never start, but the status only gives these reasons: {:?}",
                     status.unmet

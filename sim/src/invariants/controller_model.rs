@@ -13,7 +13,7 @@ use evenkeel::core::{
     config::IdlePolicy,
     input::{DesiredChange, DesiredGroup, EngineReport, KillReason, LeaseResult, Phase, Shutdown},
     observed::{Input, Outcome, PodView, Refusal, Report, WatchEvent, WorkReport},
-    output::{Action, Notice, Why},
+    output::{Action, Cause, Notice, Why},
     plan::Finding,
     work::WorkState,
 };
@@ -217,7 +217,10 @@ impl ControllerModel {
                 executor, cause, ..
             } => {
                 self.record_mut(*executor).lost.get_or_insert(cause.clone());
-                self.failures += u64::from(cause.is_failure());
+                // GROW-3: a taken name never counts.
+                let is_name_taken =
+                    matches!(cause, Cause::CreateRejected { reason } if **reason == *"name_taken");
+                self.failures += u64::from(cause.is_failure() && !is_name_taken);
             }
             _ => {}
         }

@@ -22,6 +22,7 @@ mod monotonic_view;
 mod no_leaked_pods;
 mod no_phantom_executors;
 mod one_open_write;
+mod paced_creates;
 mod pending_limit;
 pub mod properties;
 mod rollout_availability;
@@ -312,6 +313,7 @@ fn all_invariants() -> Vec<Box<dyn Invariant>> {
         Box::<memory_after_oom::MemoryAfterOom>::default(),
         Box::<cost_budget::CostBudget>::default(),
         Box::<rollout_availability::RolloutAvailability>::default(),
+        Box::<paced_creates::PacedCreates>::default(),
         Box::<convergence::Convergence>::default(),
         Box::<no_phantom_executors::NoPhantomExecutors>::default(),
         Box::<bounded_start_attempts::BoundedStartAttempts>::default(),

@@ -52,11 +52,12 @@ impl Invariant for PendingLimit {
         // NEXT: a group may refill the slot that it freed to probe a template, even if a foreign
         // pod has since filled the fleet's limit.
         let has_fallbacks = !ground_truth.config.group(group).fallbacks.is_empty();
+        let counts_queued = ground_truth.config.growing.max_pending_counts_queued;
         let pending = pending.map(|pod| {
             let is_foreign = pod
                 .executor
                 .is_some_and(|id| !ground_truth.ids.contains_key(&id));
-            let exempt = pod.was_queued || (has_fallbacks && is_foreign);
+            let exempt = (pod.was_queued && !counts_queued) || (has_fallbacks && is_foreign);
             (pod.view.labels.group.as_ref(), exempt)
         });
         let in_flight = ground_truth.counted_creates_in_flight(model).map(Some);
@@ -64,8 +65,8 @@ impl Invariant for PendingLimit {
         let in_flight = in_flight.map(|group| (group, false));
         let (mut fleet_pending, mut group_pending) = (1, 1);
         for (pod_group, exempt) in pending.chain(in_flight) {
-            // Queued pods do not count toward the fleet's limit, and the controller may not know
-            // yet which pods the queue has admitted.
+            // By default, queued pods do not count toward the fleet's limit, and the controller may
+            // not know yet which pods the queue has admitted.
             fleet_pending += u64::from(!exempt);
             group_pending += u64::from(pod_group == Some(group));
         }

@@ -83,3 +83,39 @@ quota-at-once:
       becomes: |-
         Refusal::Quota(_) if PLANTED => return self.schedule_create_retry(id, now, sent),
         Refusal::Forbidden(message) => {
+
+rejection-not-paced:
+  rule: FAIL-3
+  what: a rejected create is replaced without a pause
+  found-by: [scenarios, S17]
+  edits:
+    - file: core/src/snapshot/rejections.rs
+      text: if self.hold.is_none_or(
+      becomes: if !PLANTED && self.hold.is_none_or(
+
+short-denial-is-failure:
+  rule: FAIL-3
+  what: the first rejection already counts as a failure
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/rejections.rs
+      text: let retries = failing.rejection_retries;
+      becomes: let retries = if PLANTED { Some(0) } else { failing.rejection_retries };
+
+freed-quota-unused:
+  rule: FAIL-3
+  what: a quota hold outlasts the fleet's own pod
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/quota.rs
+      text: if !frees_quota {
+      becomes: if !frees_quota || PLANTED {
+
+quota-storm:
+  rule: FAIL-3
+  what: all refused creates are retried at once after a quota hold
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/groups.rs
+      text: let limit = self.slow_start?;
+      becomes: let limit = self.slow_start.filter(|_| !PLANTED)?;

@@ -273,3 +273,57 @@ no-node-left-out:
     - file: core/src/snapshot/failures.rs
       text: if failed || refused {
       becomes: if (failed || refused) && !PLANTED {
+
+crash-excludes-node:
+  rule: GROW-7
+  what: the application's own errors count against a node
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/failures.rs
+      text: Cause::OomKilled => true,
+      becomes: Cause::AppFailed { .. } if PLANTED => false, Cause::OomKilled => true,
+
+exclusion-never-lifted:
+  rule: GROW-7
+  what: an exclusion stays although it leaves a pod without any node
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/nodes.rs
+      text: if self.excluded.is_empty() {
+      becomes: if self.excluded.is_empty() || PLANTED {
+
+failing-node-halts:
+  rule: GROW-7
+  what: failures on a node whose exclusion was lifted use the failure budget
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/nodes.rs
+      text: was_lifted && self.are_other
+      becomes: was_lifted && !PLANTED && self.are_other
+
+taken-name-is-failure:
+  rule: GROW-3
+  what: a taken name is treated like any other rejection
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/rejections.rs
+      text: if reason == NAME_TAKEN {
+      becomes: if reason == NAME_TAKEN && !PLANTED {
+
+retry-limit-ignored:
+  rule: GROW-4
+  what: retry delays grow beyond api_retry_max
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/limiter.rs
+      text: INITIAL_RETRY_DELAY.doubled(tries, max)
+      becomes: INITIAL_RETRY_DELAY.doubled(tries, if PLANTED { Span::seconds(60) } else { max })
+
+queued-never-counted:
+  rule: GROW-2
+  what: max_pending_counts_queued has no effect
+  found-by: [scenarios]
+  edits:
+    - file: core/src/reconcile/mod.rs
+      text: match self.config.growing.max_pending_counts_queued {
+      becomes: match self.config.growing.max_pending_counts_queued && !PLANTED {

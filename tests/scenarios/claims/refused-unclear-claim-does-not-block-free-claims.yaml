@@ -13,7 +13,7 @@ steps:
 - replies: {claim: {times: 1, with: timeout}}
 - target: {default: 2}
 - expect: {create_claim: 1}
-- replies: {claim: quota}
+- replies: {claim: terminating}
 - advance: 1s
 - expect: {create_claim: 1}
 - pods: {1: {failed: {exit_code: 1}}}

@@ -6,4 +6,5 @@ steps:
 - claims: {data-1: {size: 10Gi}}
 - replies: {create: {times: 1, with: invalid}}
 - target: {default: 1}
+- advance: 1s
 - expect: {create: [1, 2], lose: {1: create_rejected}, reuse_claim: {1: data-1, 2: data-1}}

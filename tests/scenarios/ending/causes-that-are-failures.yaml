@@ -1,6 +1,6 @@
 scenario: each of the seven failure causes counts once, so with a budget of six the seventh halts the fleet
 about: END-4, FAIL-1, END-1. Each cause in turn, with a kill in between that does not count; start_timeout counts when its delete is answered.
-config: {max_failures: 6, backoff_after: 100, start_timeout: 1m}
+config: {rejection_retries: 0, max_failures: 6, backoff_after: 100, start_timeout: 1m}
 groups: {default: {target: 6}}
 steps:
 - pods: {1: running, 2: running, 3: running, 4: running, 5: pending}
@@ -20,9 +20,10 @@ steps:
 - expect: {lose: {6: vanished}, create: [12]}
 - replies: {create: {times: 1, with: invalid}}
 - target: {default: 7}
+- advance: 1s
 - expect: {lose: {13: {create_rejected: {reason: invalid}}}, create: [13, 14]}
 - pods: {12: running, 14: running}
-- advance: 59999ms
+- advance: 58999ms
 - expect: {}
 - advance: 1ms
 - expect: {delete: [5], create: [15], halt: failure_budget}

@@ -1,6 +1,6 @@
 scenario: a halted fleet reports the halt even while no executor is missing
 about: FAIL-1
-config: {max_failures: 0}
+config: {rejection_retries: 0, max_failures: 0}
 groups: {default: {target: 1}}
 adopt: {"1-1": running}
 steps:

@@ -8,8 +8,10 @@ steps:
 - expect: {create: [1, 2]}
 - answer: {create: {1: quota}}
 - advance: 15s
-- expect: {create: [1]}
-- answer: {create: {2: quota}}
-- state: {default: {counting: 2, in_flight: 1, unmet: [quota, waiting_for_answer]}}
-- advance: 9999ms
 - expect: {}
+- answer: {create: {2: quota}}
+- state: {default: {counting: 2, in_flight: 0, unmet: [quota]}}
+- advance: 19999ms
+- expect: {}
+- advance: 1ms
+- expect: {create: [1]}

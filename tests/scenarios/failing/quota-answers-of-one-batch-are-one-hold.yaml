@@ -1,4 +1,4 @@
-scenario: three quota refusals in one batch hold the group once, and all ids are kept and retried together
+scenario: three quota refusals in one batch hold the group once, and all ids are kept and retried once the first succeeds
 about: FAIL-3, GROW-3; new executors wait for the hold as well, other groups do not
 config: {quota_retry: 10s, max_failures: 0, backoff_after: 1}
 groups: {a: {target: 0}, b: {target: 0}}
@@ -12,4 +12,6 @@ steps:
 - wake: 10s
 - replies: {create: {times: 1, with: quota}}
 - advance: 10s
+- expect: {create: {a: [1]}}
+- advance: 20s
 - expect: {create: {a: [1, 2, 3, 6]}}

@@ -1,6 +1,6 @@
 scenario: rejected creates put their group in backoff, and never halt a fleet in which another group is working
 about: FAIL-1, FAIL-2; once the other backs off too, they spend the budget
-config: {max_failures: 2, backoff_after: 1, backoff_first: 30s, backoff_max: 30s}
+config: {rejection_retries: 0, max_failures: 2, backoff_after: 1, backoff_first: 30s, backoff_max: 30s}
 groups: {good: {target: 1}, refused: {target: 0}}
 steps:
 - expect: {create: {good: [1]}}

@@ -1,6 +1,6 @@
 scenario: app_failed, oom_killed, start_timeout, start_failed, create_rejected, vanished and unhealthy are seven failures
 about: FAIL-1, GROW-5, GROW-6, END-1; six are allowed, the seventh halts
-config: {max_failures: 6, backoff_after: 100, register_timeout: 1m}
+config: {rejection_retries: 0, max_failures: 6, backoff_after: 100, register_timeout: 1m}
 groups: {default: {target: 6}}
 steps:
 - pods: {1: running, 2: running, 3: running, 4: running, 5: pending}

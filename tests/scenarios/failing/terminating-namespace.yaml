@@ -10,9 +10,9 @@ steps:
 - target: {b: 1}
 - expect: {create: {b: [3]}}
 - wake: 10s
-- replies: {create: {times: 2, with: terminating}}
+- replies: {create: {times: 1, with: terminating}}
 - advance: 10s
-- expect: {create: {a: [1, 2]}}
+- expect: {create: {a: [1]}}
 - wake: 20s
 - advance: 20s
 - expect: {create: {a: [1, 2]}}

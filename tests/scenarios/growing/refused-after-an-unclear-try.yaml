@@ -9,4 +9,5 @@ steps:
 - advance: 1s
 - expect: {create: [1], finding: [refused]}
 - list: {}
+- advance: 1s
 - expect: {lose: {1: {create_rejected: {reason: forbidden}}}, create: [2]}

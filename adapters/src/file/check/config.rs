@@ -75,13 +75,28 @@ fn check_watch_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
             ),
         );
     }
-    if let Some(every) = keys.relist_every.0.filter(|every| *every < idle_timeout.0) {
+    // Frequent relists are a deliberate choice, but a raised timeout is meant to have an effect.
+    let is_raised = idle_timeout.0 > defaults::config().seeing.watch_silence;
+    if let Some(every) = keys
+        .relist_every
+        .0
+        .filter(|every| is_raised && *every < idle_timeout.0)
+    {
         diagnostics.warn(
             config("relist_every"),
             format!(
                 "{} is less than watch_idle_timeout ({idle_timeout}), so all pods are relisted \
              before an idle watch times out; raise it or lower watch_idle_timeout",
                 Duration(every)
+            ),
+        );
+    }
+    if keys.api_retry_max.0 < Span::seconds(1) {
+        diagnostics.error(
+            config("api_retry_max"),
+            format!(
+                "{} is less than the first retry delay; use at least 1s",
+                keys.api_retry_max
             ),
         );
     }

@@ -93,10 +93,14 @@ impl Executor {
                         start.zip(growing.image_pull_timeout).map(|(a, b)| a.max(b))
                     }
                     StartupPhase::Starting | StartupPhase::VolumeNodeConflict => start,
-                    // The node exclusion expires after this time, but the pod's affinity does not,
-                    // so the pod has to be replaced.
+                    // The node exclusion is lifted or has expired after this time, but the pod's
+                    // affinity cannot change, so the pod has to be replaced.
                     StartupPhase::NodesExcluded => {
-                        growing.avoid_nodes.map(|avoid| avoid.lasts).or(start)
+                        let duration = growing.avoid_nodes.map(|avoid| avoid.lasts).or(start);
+                        duration
+                            .into_iter()
+                            .chain(growing.avoided_node_timeout)
+                            .min()
                     }
                     StartupPhase::Queued => None,
                 };

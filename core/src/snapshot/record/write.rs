@@ -72,10 +72,10 @@ impl Sent {
 
     /// Returns the state that retries this write with backoff, after a refusal or an unclear
     /// outcome.
-    pub fn retry_after_failure(self, now: Time, outcome: &Outcome) -> Write {
+    pub fn retry_after_failure(self, config: &Config, now: Time, outcome: &Outcome) -> Write {
         let wait = match outcome {
             Outcome::Refused(Refusal::TooLate) => INITIAL_RETRY_DELAY,
-            _ => retry_delay(self.tries),
+            _ => retry_delay(config, self.tries),
         };
         let unclear = !matches!(outcome, Outcome::Refused(_));
         Self { unclear, ..self }.retry_at(now.after(wait))
