@@ -8,7 +8,7 @@ use evenkeel::{
     Event, Fleet,
     api::labels,
     core::{Uid, input::Outcome, output::Notice},
-    fake::FakeCluster,
+    fake::{FakeCluster, World, WorldConfig},
     port::Request,
 };
 use serde_json::json;
@@ -85,6 +85,39 @@ async fn node_with_repeated_failures_is_excluded() {
         .await
         .expect("the fleet is running");
     assert!(excluded.is_empty(), "node avoidance is disabled");
+}
+
+/// Two nodes have room for one executor each, and one of them fails three executors at startup.
+#[tokio::test(start_paused = true)]
+async fn excluded_node_is_used_if_no_other_has_room() {
+    let mut world = WorldConfig::default();
+    let profile = world.fault_profile_mut();
+    (profile.nodes, profile.node_pods) = (2, 1);
+    let cluster = FakeCluster::new(World::new(world), "demo");
+    let mut config = no_engine();
+    config.failing.backoff_after = 100;
+    let mut fleet = start(&cluster, config, &[("a", 2)]);
+    let (mut failing_node, mut failures) = (None, 0);
+    while failures < 3 {
+        let event = fleet.events.recv().await.expect("the fleet is running");
+        if let Event::Notice(Notice::Started { executor, node, .. }) = event
+            && *failing_node.get_or_insert(node.clone()) == node
+        {
+            let pod = executor.pod_name("demo");
+            let killed = cluster.world(|world| world.kill_container(&pod, 1, None));
+            killed.expect("the container is running");
+            failures += 1;
+        }
+    }
+    let excluded = async || {
+        let nodes = fleet.handle.excluded_nodes().await;
+        nodes.expect("the fleet is running").len()
+    };
+    sleep(Duration::from_secs(3)).await;
+    assert_eq!(excluded().await, 1);
+    sleep(Duration::from_secs(10)).await;
+    assert_eq!(excluded().await, 0);
+    assert_eq!(fleet.handle.status().borrow().groups["a"].serving, 2);
 }
 
 #[tokio::test(start_paused = true)]

@@ -144,3 +144,15 @@ fn flight_record_that_starts_with_a_controller_of_0_1_replays() {
     let replayed = shell::replay(record()).expect("the replay matches");
     assert_eq!(replayed.steps, 59);
 }
+
+/// This record has rejected creates, taken names, and a pod that frees quota during a hold. The
+/// current rules decide differently in each case.
+#[test]
+fn flight_record_replays_under_its_own_rules() {
+    let compressed = include_bytes!("left-by/0.1-refusals.jsonl.gz");
+    let record = || BufReader::new(GzDecoder::new(&compressed[..]));
+    let (head, _) = shell::open_record(record()).expect("a flight record");
+    assert_eq!(head.config.rules_version, 0);
+    let replayed = shell::replay(record()).expect("the replay matches");
+    assert_eq!(replayed.steps, 30);
+}

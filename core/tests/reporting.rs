@@ -268,14 +268,14 @@ fn back_off_policy_recovers_without_resume() {
         (config.failing.max_failures, config.failing.on_max_failures) =
             (Some(3), FailurePolicy::BackOff);
     };
-    let refused = || Outcome::Refused(Refusal::Invalid("no".into()));
+    let vanished = || Outcome::Exists(None);
     let mut harness = Harness::with_config(back_off, 2, Vec::new());
     for _ in 0..3 {
-        harness.respond_to_latest_create(refused());
+        harness.respond_to_latest_create(vanished());
         assert!(!has_unmet(&harness, Unmet::BackingOff));
     }
-    harness.respond_to_latest_create(refused());
-    harness.respond_to(1, refused());
+    harness.respond_to_latest_create(vanished());
+    harness.respond_to(1, vanished());
     assert_eq!(unmet(&harness, Unmet::BackingOff), 2);
     assert!(!has_unmet(&harness, Unmet::Halted));
     harness.take_outputs();
@@ -305,7 +305,7 @@ fn startup_failures_are_checkpointed_on_change() {
     harness.send(Input::Lease(LeaseResult::Renewed { until }));
     harness.take_outputs();
     harness.set_target(1);
-    harness.respond_to_latest_create(Outcome::Refused(Refusal::Invalid("no".into())));
+    harness.respond_to_latest_create(Outcome::Exists(None));
     harness.advance(5_000);
     let written = harness
         .outputs
@@ -509,7 +509,7 @@ fn requested_probe_is_checkpointed() {
     harness.send(Input::Lease(LeaseResult::Renewed { until }));
     harness.set_target(1);
     for _ in 0..2 {
-        harness.respond_to_latest_create(Outcome::Refused(Refusal::Invalid("no".into())));
+        harness.respond_to_latest_create(Outcome::Exists(None));
     }
     harness.take_outputs();
     // For each renewal, the checkpointed probe count, or `None` if it carried no checkpoint.

@@ -75,7 +75,7 @@ pub async fn quota_full_and_freed(env: &mut TestEnv) {
     assert_eq!(fleet.leftovers().await, Vec::<String>::new());
 }
 
-/// A rejection that retrying cannot fix is a failure with the server's message. Its group backs
+/// A rejection that outlasts its retries is a failure with the server's message. Its group backs
 /// off, and other groups are unaffected.
 pub async fn limit_range(env: &mut TestEnv) {
     let fleet = env.fleet("limits").await;
@@ -99,7 +99,9 @@ pub async fn limit_range(env: &mut TestEnv) {
     })
     .await;
 
-    let builder = fleet_builder(&fleet, config())
+    let mut config = config();
+    config.failing.rejection_retries = Some(1);
+    let builder = fleet_builder(&fleet, config)
         .group("large", 2, template(large))
         .group("small", 2, template(pod()));
     let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
@@ -119,7 +121,7 @@ pub async fn limit_range(env: &mut TestEnv) {
         .await;
     engine
         .wait_until("a probe was tried", TIMEOUT, |engine| {
-            engine.lost().len() >= 3
+            engine.status().groups["large"].failures >= 3 && engine.lost().len() >= 4
         })
         .await;
     let rejected = Cause::CreateRejected {
@@ -138,7 +140,6 @@ pub async fn limit_range(env: &mut TestEnv) {
         message.contains("maximum cpu usage per Container is 1"),
         "{message}"
     );
-    assert!(engine.status().groups["large"].failures >= 3);
 
     let removed = env.admin.delete(&format!("{path}/small"), &json!({})).await;
     removed.expect("removed");
