@@ -35,10 +35,10 @@ lost-again:
     - file: core/src/snapshot/issued.rs
       text: |-
         executor.lifecycle = Lifecycle::Ended { reported: true };
-        executor.pod
+        (executor.pod
       becomes: |-
         executor.lifecycle = Lifecycle::Ended { reported: !PLANTED };
-        executor.pod
+        (executor.pod
 
 killed-by-stranger:
   rule: END-1

@@ -102,13 +102,13 @@ unclear-given-up:
   edits:
     - file: core/src/snapshot/responses.rs
       text: |-
-        Outcome::Unclear(failure) => {
+        Outcome::Unclear(error) => {
             let (now, newest)
       becomes: |-
         Outcome::Unclear(_) if PLANTED => {
             self.on_create_failed(id, Cause::Vanished, None);
         }
-        Outcome::Unclear(failure) => {
+        Outcome::Unclear(error) => {
             let (now, newest)
 
 never-again:
@@ -169,13 +169,13 @@ nothing-bounds-creates:
   found-by: [scenarios]
   edits:
     - file: core/src/reconcile/grow.rs
-      text: let single_create_reason =
+      text: let (limit, limit_reason) =
       becomes: |-
         let (batch_capacity, batch_next) = match PLANTED {
             true => (u32::MAX, None),
             false => (batch_capacity, batch_next),
         };
-        let single_create_reason =
+        let (limit, limit_reason) =
     # Creates far too many executors, but few enough to fit in memory.
     - file: core/src/reconcile/grow.rs
       text: let window = match growing.ramp {

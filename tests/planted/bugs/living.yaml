@@ -40,8 +40,8 @@ lease-given-up:
   faults: [58]
   edits:
     - file: core/src/controller/lease.rs
-      text: retry_delay(self.tries).min(third)
-      becomes: if PLANTED { Span(u64::MAX) } else { retry_delay(self.tries).min(third) }
+      text: retry_delay(config, self.tries).min(third)
+      becomes: if PLANTED { Span(u64::MAX) } else { retry_delay(config, self.tries).min(third) }
 
 past-requests-kept:
   rule: LIVE-1
