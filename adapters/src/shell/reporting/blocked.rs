@@ -193,7 +193,9 @@ fn by_hold(reason: &ReasonView, view: &GroupView) -> Option<Blocked> {
         }
         (_, Unmet::Halted) => BlockedReason::Halted,
         (_, Unmet::Quota) => BlockedReason::Quota,
-        (_, Unmet::NotPermitted | Unmet::NamespaceGone) => BlockedReason::CreateRefused,
+        (Reason::CreateRejected, _) | (_, Unmet::NotPermitted | Unmet::NamespaceGone) => {
+            BlockedReason::CreateRefused
+        }
         (Reason::ServerErrors, _) | (_, Unmet::Unreachable) => BlockedReason::ClusterUnavailable,
         _ => return None,
     };
