@@ -13,15 +13,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.apache.spark.resource.ResourceProfile;
 import org.apache.spark.scheduler.ExecutorDecommissionInfo;
 import org.apache.spark.scheduler.ExecutorExited;
 import org.apache.spark.scheduler.ExecutorKilled$;
 import org.apache.spark.scheduler.ExecutorLossReason;
-import org.apache.spark.scheduler.Schedulable;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
-import org.apache.spark.scheduler.TaskSetManager;
 import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
 import org.apache.spark.scheduler.cluster.evenkeel.Groups.Group;
 import org.slf4j.Logger;
@@ -31,22 +28,28 @@ import scala.Option;
 /** Reports Spark's view of each executor to Evenkeel, and Evenkeel's notices about executors to Spark. */
 final class ExecutorTracker {
   private static final Logger LOG = LoggerFactory.getLogger(ExecutorTracker.class);
+  /** The rules under which Evenkeel drains an executor that the cluster or another client is removing. */
+  private static final Set<String> DISRUPTION_RULES = Set.of("SPOT", "END-1");
 
   private final FleetManager manager;
   private final CoarseGrainedSchedulerBackend backend;
   private final TaskSchedulerImpl scheduler;
   private final BiConsumer<String, ExecutorLossReason> remove;
   private final Consumer<ExecutorLoss> onLoss;
+  private final Policies policies;
+  private final Redactor redactor;
+  private final RunningTasks tasks;
+  private final LossLog lossLog;
   /** The {@code started} notice of each executor, keyed by executor number, which is the executor's id in Spark. */
   private final Map<String, JsonNode> startNotices = new ConcurrentHashMap<>();
   /** Executors that have registered and have not been reported lost. */
   private final Set<String> registeredIds = ConcurrentHashMap.newKeySet();
-  /** The loss reason of each lost executor. */
-  private final Map<String, String> lossReasons = new ConcurrentHashMap<>();
+  private final LostExecutors lost = new LostExecutors();
   /** Executors that are being removed, with the operation that removes them: {@code release} or {@code kill}. */
   private final Map<String, String> pendingRemovals = new ConcurrentHashMap<>();
   /** Executors that Spark itself is decommissioning or stopping, and that need no drain. */
   private final Set<String> releasedBySpark = ConcurrentHashMap.newKeySet();
+  private volatile Consumer<String> onDisrupted = id -> drain(id, "Evenkeel: the executor is being evicted, preempted or deleted");
 
   ExecutorTracker(FleetManager manager, CoarseGrainedSchedulerBackend backend, TaskSchedulerImpl scheduler,
       BiConsumer<String, ExecutorLossReason> remove, Consumer<ExecutorLoss> onLoss) {
@@ -55,6 +58,15 @@ final class ExecutorTracker {
     this.scheduler = scheduler;
     this.remove = remove;
     this.onLoss = onLoss;
+    this.policies = new Policies(scheduler.sc().conf());
+    this.redactor = new Redactor(scheduler.sc().conf());
+    this.tasks = new RunningTasks(scheduler);
+    this.lossLog = new LossLog(policies);
+  }
+
+  /** Replaces the handler for executors that the cluster is removing. The default one drains them immediately. */
+  void setDisruptionHandler(Consumer<String> handler) {
+    onDisrupted = handler;
   }
 
   boolean isRegistered(String id) {
@@ -62,12 +74,12 @@ final class ExecutorTracker {
   }
 
   boolean isLost(String id) {
-    return lossReasons.containsKey(id);
+    return lost.contains(id);
   }
 
   /** Returns why the executor was lost, or null. */
   String lossDescription(String id) {
-    return lossReasons.get(id);
+    return lost.reason(id);
   }
 
   /** Returns Evenkeel's id for the executor with this Spark id, or null. */
@@ -85,6 +97,7 @@ final class ExecutorTracker {
         continue;
       }
       registeredIds.add(id);
+      forgetIfLost(id);
       numbers.add(id);
       Group group = manager.groups.get(backend.getExecutorResourceProfileId(id));
       if (group != null) {
@@ -100,6 +113,7 @@ final class ExecutorTracker {
    */
   void onDisconnected(String id, Duration timeout) {
     pendingRemovals.put(id, "kill");
+    forgetIfLost(id);
     ObjectNode body = Fleet.JSON.createObjectNode().put("reason", "the executor disconnected from the driver");
     post(id, "failed", body.put("within_ms", timeout.toMillis()));
     manager.timer.after(timeout.plusSeconds(2), () -> removeDisconnected(id));
@@ -111,7 +125,7 @@ final class ExecutorTracker {
    */
   private void removeDisconnected(String id) {
     String reason = "the executor disconnected from the driver and is being deleted";
-    if (!scheduler.sc().isStopped() && isRegistered(id) && lossReasons.putIfAbsent(id, reason) == null) {
+    if (!scheduler.sc().isStopped() && isRegistered(id) && lost.add(id, reason)) {
       remove.accept(id, new ExecutorExited(-1, false, "Evenkeel: " + reason));
     }
   }
@@ -120,6 +134,7 @@ final class ExecutorTracker {
   void release(String id) {
     if (!isLost(id) && pendingRemovals.putIfAbsent(id, "release") == null) {
       releasedBySpark.add(id);
+      forgetIfLost(id);
       post(id, "release", null);
     }
   }
@@ -129,10 +144,12 @@ final class ExecutorTracker {
     return manager.requests.submit(() -> {
       for (String id : ids) {
         pendingRemovals.put(id, "kill");
+        forgetIfLost(id);
         try {
           manager.call("POST", "/v1/executors/" + id + "/kill", null);
         } catch (Fleet.ApiException refused) {
           LOG.info("Cannot kill executor {}: {}", id, refused.getMessage());
+          forget(id);
           remove.accept(id, ExecutorKilled$.MODULE$);
         }
       }
@@ -161,7 +178,11 @@ final class ExecutorTracker {
         }
         break;
       case "drain":
-        drain(id, notice.path("rule").asText());
+        if (DISRUPTION_RULES.contains(notice.path("rule").asText())) {
+          onDisrupted.accept(id);
+        } else if (!releasedBySpark.contains(id)) {
+          drain(id, notice.path("rule").asText().equals("ROLL") ? "Evenkeel: a rollout replaces the executor" : "Evenkeel: the executor was released");
+        }
         break;
       case "refuse":
         // An executor that is gone gets a more specific reason from its lost notice.
@@ -170,7 +191,7 @@ final class ExecutorTracker {
         }
         break;
       case "lost":
-        onLost(id, new ExecutorLoss(notice));
+        onLost(id, notice);
         break;
       default:
         LOG.debug("{}", notice);
@@ -191,70 +212,81 @@ final class ExecutorTracker {
     }
   }
 
-  private void onLost(String id, ExecutorLoss loss) {
-    JsonNode startNotice = startNotices.remove(id);
-    pendingRemovals.remove(id);
-    releasedBySpark.remove(id);
-    boolean registered = registeredIds.remove(id);
-    if (lossReasons.put(id, loss.description) != null) {
-      return; // The executor was already removed after it disconnected.
+  private void onLost(String id, JsonNode notice) {
+    JsonNode startNotice = startNotices.get(id);
+    ExecutorLoss loss = new ExecutorLoss(notice, startNotice, registeredIds.contains(id) || isRegistered(id), redactor);
+    boolean isNew = lost.add(id, policies.isAllocator ? loss.description : lossLog.describe(loss));
+    forget(id);
+    if (!isNew) {
+      return; // The executor was removed after it disconnected, or a restarted Evenkeel has repeated the notice.
     }
     if (isRegistered(id)) {
-      remove.accept(id, loss.reason);
-    } else if (!registered && loss.reason != ExecutorKilled$.MODULE$) {
-      LOG.warn("Executor {} {}: {}", id, loss.isExternal ? "was lost before it registered" : "could not start", loss.description);
+      lossLog.onRemoved(id, loss);
+      remove.accept(id, policies.isAllocator
+          ? loss.reasonForAllocator(loss.isNodeLoss ? tasks.countNodeLoss(id) : 0, policies.maxFreeRetries)
+          : loss.reasonForMaster(policies.logsExecutorOutput));
+    } else if (!loss.hadRegistered && !loss.isIntentional) {
+      lossLog.onFailedStart(id, loss);
       List<Group> affected = manager.groups.named(startNotice == null ? MissingNode.getInstance() : startNotice.path("group"));
-      affected.forEach(group -> group.lastStartError = loss.description);
+      affected.forEach(group -> group.lastStartError = lossLog.describe(loss));
       if (affected.stream().anyMatch(group -> group.inBackoff)) {
         manager.checkStarts();
       }
     } else {
-      LOG.info("Executor {} has ended: {}", id, loss.description);
+      lossLog.onEnded(id, loss);
     }
     onLoss.accept(loss);
   }
 
+  private void forget(String id) {
+    startNotices.remove(id);
+    registeredIds.remove(id);
+    pendingRemovals.remove(id);
+    releasedBySpark.remove(id);
+  }
+
+  /** Removes state that was added after the lost notice, or concurrently with it. Nothing else would remove it. */
+  private void forgetIfLost(String id) {
+    if (isLost(id)) {
+      forget(id);
+    }
+  }
+
   /**
    * Stops scheduling tasks on the executor. With spark.decommission.enabled, the executor migrates its blocks and exits
-   * on its own.
+   * on its own. Spark shows {@code message} as the loss reason.
    */
-  private void drain(String id, String rule) {
-    if (releasedBySpark.contains(id)) {
+  void drain(String id, String message) {
+    if (releasedBySpark.contains(id) || isLost(id)) {
+      explainDecommission(id, message);
       return;
     }
     pendingRemovals.putIfAbsent(id, "release");
-    String reason = "Evenkeel is draining the executor (" + rule + ")";
-    backend.decommissionExecutor(id, new ExecutorDecommissionInfo(reason, Option.empty()), false, false);
+    forgetIfLost(id);
+    if (backend.decommissionExecutor(id, new ExecutorDecommissionInfo(message, Option.empty()), false, false)) {
+      LOG.info("Draining executor {} ({})", id, message);
+    }
     if (!scheduler.sc().conf().getBoolean("spark.decommission.enabled", false)) {
       reportDrainedWhenIdle(id);
     }
   }
 
+  /** Sets the loss reason of an executor that is already decommissioning, for example after its preStop script. */
+  void explainDecommission(String id, String message) {
+    synchronized (backend) {
+      Option<ExecutorDecommissionInfo> current = backend.executorsPendingDecommission().get(id);
+      if (current.isDefined()) {
+        backend.executorsPendingDecommission().put(id, new ExecutorDecommissionInfo(message, current.get().workerHost()));
+      }
+    }
+  }
+
   private void reportDrainedWhenIdle(String id) {
-    if (isNeeded(id)) {
+    if (tasks.needs(id)) {
       manager.timer.after(Duration.ofMillis(100), () -> reportDrainedWhenIdle(id));
     } else {
       reportDrained(id);
     }
-  }
-
-  /**
-   * Returns whether the executor is running tasks or the driver is still fetching results from it. The scheduler no
-   * longer counts an executor as busy during such fetches.
-   */
-  private boolean isNeeded(String id) {
-    synchronized (scheduler) {
-      return scheduler.isExecutorBusy(id) || taskSets(scheduler.rootPool())
-          .flatMap(tasks -> Scala.toMap(tasks.taskInfos()).values().stream())
-          .anyMatch(task -> task.running() && task.executorId().equals(id));
-    }
-  }
-
-  /** Returns all task sets in the pool. Spark's own list omits task sets that have no pending tasks. */
-  private static Stream<TaskSetManager> taskSets(Schedulable pool) {
-    return pool instanceof TaskSetManager
-        ? Stream.of((TaskSetManager) pool)
-        : pool.schedulableQueue().stream().flatMap(ExecutorTracker::taskSets);
   }
 
   /** Registers all executors with a restarted Evenkeel, which reports those that have disappeared in the meantime. */

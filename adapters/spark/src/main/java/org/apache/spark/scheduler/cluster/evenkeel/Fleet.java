@@ -95,7 +95,6 @@ final class Fleet {
   private volatile boolean ended;
   /** Grows whenever a process is replaced for being slow, so that a starved machine still makes progress. */
   private int timeoutFactor = 1;
-  private volatile String lastDiagnostic = "";
 
   Fleet(Driver driver, SparkConf conf, ExecutorProvider provider) throws IOException, InterruptedException {
     this.driver = driver;
@@ -254,14 +253,8 @@ final class Fleet {
   private void onDiagnostic(JsonNode line) {
     if (!MONITORED_DIAGNOSTICS.contains(line.path("diagnostic").asText())) {
       boolean needsRole = line.path("error").asText().equals("forbidden") && Set.of("list", "watch").contains(line.path("operation").asText());
-      lastDiagnostic = line.path("trouble").asText() + (needsRole ? ". Check the driver's Role" : "");
-      LOG.warn("Evenkeel: {}", lastDiagnostic);
+      LOG.warn("Evenkeel: {}{}", line.path("trouble").asText(), needsRole ? ". Check the driver's Role" : "");
     }
-  }
-
-  /** Returns the problem that Evenkeel reported most recently, or an empty string. */
-  String lastDiagnostic() {
-    return lastDiagnostic;
   }
 
   private void onNotice(String notice) {

@@ -91,8 +91,10 @@ final class FleetManager implements Fleet.Driver {
    */
   ExecutorTracker attach(CoarseGrainedSchedulerBackend backend, TaskSchedulerImpl scheduler,
       BiConsumer<String, ExecutorLossReason> remove, Consumer<ExecutorLoss> onLoss) {
-    monitor = new GroupMonitor(scheduler, groups, fleet);
-    executors = new ExecutorTracker(this, backend, scheduler, remove, onLoss);
+    FleetSource metrics = new FleetSource();
+    metrics.register(scheduler.sc(), timer);
+    monitor = new GroupMonitor(scheduler, groups, fleet, metrics);
+    executors = new ExecutorTracker(this, backend, scheduler, remove, onLoss.andThen(metrics::onLoss));
     timer.every(Duration.ofSeconds(10), monitor::poll);
     return executors;
   }
@@ -197,7 +199,9 @@ final class FleetManager implements Fleet.Driver {
       throw e;
     } catch (Exception e) { // Spark's Scala methods throw checked exceptions without declaring them.
       String failure = "Cannot create executors for resource profile " + group.profile.id() + ": " + e.getMessage();
-      if (e instanceof Fleet.ApiException || !provider.canRetry(e)) {
+      if (e instanceof Fleet.ApiException && group.spec != null && provider.canRetry(e)) {
+        LOG.warn("The changed pod of ResourceProfile Id {} is invalid, so new executors get the previous one: {}", group.profile.id(), e.getMessage());
+      } else if (e instanceof Fleet.ApiException || !provider.canRetry(e)) {
         timer.after(Duration.ZERO, () -> monitor.abort(group, failure));
       } else {
         retryLater(group, failure);

@@ -2,8 +2,7 @@ package org.apache.spark.scheduler.cluster.evenkeel;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
@@ -13,44 +12,78 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import scala.Option;
 
-/** Logs why a group is below its target. If its executors cannot start, aborts the jobs that need them, with the reason. */
+/**
+ * Reads the fleet's status, and logs why a group is below its target. With spark.evenkeel.abortJobs, which is the default
+ * for a master, it also aborts the jobs of a group that Evenkeel reports as blocked.
+ */
 final class GroupMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(GroupMonitor.class);
-  /** Reasons for a difference from the target that resolve without intervention. */
-  private static final Set<String> TRANSIENT_REASONS =
-      Set.of("excess", "ramp", "starting", "waiting_for_answer", "waiting_for_registration", "waiting_for_schedule");
+  private static final String CANNOT_START = "Executors can't start: ";
+  private static final Set<String> BACKOFF_REASONS = Set.of("backoff", "probe_failed");
+  /** {@link PoolQueue} handles these. */
+  private static final Set<String> POOL_REASONS = Set.of("pool_wait", "pool_unreachable");
 
   private final TaskSchedulerImpl scheduler;
   private final Groups groups;
   private final Fleet fleet;
+  private final FleetSource metrics;
+  private final Policies policies;
+  private final Redactor redactor;
+  private Set<String> avoidedNodes = Set.of();
 
-  GroupMonitor(TaskSchedulerImpl scheduler, Groups groups, Fleet fleet) {
+  GroupMonitor(TaskSchedulerImpl scheduler, Groups groups, Fleet fleet, FleetSource metrics) {
     this.scheduler = scheduler;
     this.groups = groups;
     this.fleet = fleet;
+    this.metrics = metrics;
+    this.policies = new Policies(scheduler.sc().conf());
+    this.redactor = new Redactor(scheduler.sc().conf());
   }
 
   /** Reads the status of all groups, and reports what keeps them below their targets. */
   void poll() {
     withStatus(status -> {
-      abortIfStartsFail(status);
-      reportShortfalls(status);
+      metrics.update(status.path("groups"));
+      logAvoidedNodes(status.path("nodes_left_out"));
+      for (Group group : groups.active()) {
+        JsonNode groupStatus = status.path("groups").path(group.name());
+        for (String explanation : group.shortfall.update(groupStatus, System.nanoTime() / 1_000_000)) {
+          LOG.warn("There are fewer executors than requested ({}); ResourceProfile Id {} has {} of {}", redactor.message(explanation),
+              group.profile.id(), groupStatus.path("ready").asLong(), groupStatus.path("desired").asLong());
+        }
+        abortIfStartsFail(group, groupStatus.path("blocked"));
+        abortIfPermanent(group, groupStatus.path("blocked"));
+      }
     });
   }
 
   /** Like {@link #poll}, but checks only for groups whose executors cannot start. */
   void checkStarts() {
-    withStatus(this::abortIfStartsFail);
+    if (policies.abortsJobs) {
+      withStatus(status -> groups.active().forEach(group -> abortIfStartsFail(group, status.path("groups").path(group.name()).path("blocked"))));
+    }
   }
 
   private void withStatus(Consumer<JsonNode> consumer) {
     try {
-      consumer.accept(fleet.call("GET", "/v1/fleet", null).path("groups"));
+      consumer.accept(fleet.call("GET", "/v1/fleet", null));
     } catch (IOException e) {
       LOG.debug("Failed to read the fleet status", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private void logAvoidedNodes(JsonNode nodes) {
+    Set<String> current = new HashSet<>();
+    nodes.fieldNames().forEachRemaining(current::add);
+    for (String node : current) {
+      if (!avoidedNodes.contains(node)) {
+        LOG.warn("New executors avoid node {} for a while, because executors fail there but not on other nodes{}", node,
+            policies.isAllocator ? " (" + Policies.AVOID_FAILING_NODES + ")" : "");
+      }
+    }
+    avoidedNodes = current;
   }
 
   /** Aborts the jobs that need this group's executors. Later jobs are aborted too, until the failure is cleared. */
@@ -84,47 +117,35 @@ final class GroupMonitor {
   }
 
   /**
-   * Aborts the jobs of groups that are in backoff and have no running or pending executor. These jobs would otherwise
-   * wait forever.
+   * Aborts the jobs of a group that is in backoff and has no executor. A master does so at once. The allocator does so
+   * once per failed probe, so that a job that is submitted after a fault waits for the next probe.
    */
-  private void abortIfStartsFail(JsonNode status) {
-    for (Group group : groups.active()) {
-      if (group.inBackoff && group.target > 0 && status.path(group.name()).path("counting").asInt() == 0) {
-        abort(group, "Executors can't start: " + (group.lastStartError == null ? "too many executors have failed" : group.lastStartError));
-      }
+  private void abortIfStartsFail(Group group, JsonNode blocked) {
+    if (!policies.abortsJobs || !BACKOFF_REASONS.contains(blocked.path("reason").asText())) {
+      return;
+    }
+    String error = group.lastStartError;
+    String reason = CANNOT_START + (error == null ? redactor.message(blocked.path("message").asText()) : error);
+    if (!policies.isAllocator) {
+      abort(group, reason);
+    } else if (blocked.path("failed_probes").asInt() > 0 && blocked.path("since").asLong() != group.failedProbeAt) {
+      group.failedProbeAt = blocked.path("since").asLong();
+      abortTaskSets(group, reason);
     }
   }
 
-  /** Logs why a group is below its target, once two consecutive polls have shown the same reason. */
-  private void reportShortfalls(JsonNode status) {
-    for (Group group : groups.active()) {
-      JsonNode unmet = status.path(group.name()).path("unmet");
-      List<String> reasons = new ArrayList<>();
-      unmet.fields().forEachRemaining(entry -> {
-        // The status does not include the error of a failed list.
-        String fallback = entry.getKey().equals("not_synced") ? fleet.lastDiagnostic() : "";
-        String message = entry.getValue().path("says").path(0).path("says").asText(fallback);
-        if (!message.isEmpty() || !TRANSIENT_REASONS.contains(entry.getKey())) {
-          reasons.add(entry.getKey().replace('_', ' ') + (message.isEmpty() ? "" : ": " + message));
-        }
-      });
-      String reason = String.join("; ", reasons);
-      if (reason.equals(group.lastPendingReason) && !reason.equals(group.loggedPendingReason) && !reason.isEmpty()) {
-        group.loggedPendingReason = reason;
-        LOG.warn("There are fewer executors than requested ({})", reason);
-        JsonNode counts = status.path(group.name());
-        boolean noPods = counts.path("counting").asInt() == counts.path("by_class").path("requested").asInt();
-        // Missing RBAC permissions are permanent, whereas an unavailable webhook or API server recovers.
-        if (noPods && unmet.has("not_permitted") && reason.contains("cannot create resource")) {
-          abort(group, "Executors can't start: " + reason);
-        }
+  /** Waits for a second poll, because an API server that has just started can deny requests for a moment. */
+  private void abortIfPermanent(Group group, JsonNode blocked) {
+    String reason = blocked.path("reason").asText();
+    boolean wasPermanent = group.isBlockedPermanently;
+    group.isBlockedPermanently = blocked.path("permanent").asBoolean() && !POOL_REASONS.contains(reason);
+    if (group.isBlockedPermanently) {
+      if (wasPermanent && policies.abortsJobs) {
+        abort(group, CANNOT_START + redactor.message(blocked.path("message").asText()));
       }
-      group.lastPendingReason = reason;
-      if (reason.isEmpty()) {
-        // Nothing blocks executors any longer, or none are requested, so let the next job try again.
-        group.loggedPendingReason = "";
-        group.failure = group.poolFailure;
-      }
+    } else if (!BACKOFF_REASONS.contains(reason)) {
+      // Executors may start again, or none are requested, so let the next job try.
+      group.failure = group.poolFailure;
     }
   }
 }

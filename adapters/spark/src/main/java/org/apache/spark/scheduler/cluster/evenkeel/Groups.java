@@ -27,9 +27,11 @@ final class Groups {
     volatile String failure;
     /** The failure that {@link PoolQueue} has set and will clear, or null. */
     String poolFailure;
-    /** The reason why the group is below its target, as last observed and as last logged. */
-    String lastPendingReason = "";
-    String loggedPendingReason = "";
+    final Shortfall shortfall = new Shortfall();
+    /** Whether the latest status showed the group as blocked for a reason that waiting cannot resolve. */
+    boolean isBlockedPermanently;
+    /** The time, on Evenkeel's clock, of the latest failed probe for which jobs were aborted. */
+    long failedProbeAt = -1;
 
     private Group(ResourceProfile profile) {
       this.profile = profile;
@@ -59,6 +61,11 @@ final class Groups {
 
   Collection<Group> all() {
     return groups.values();
+  }
+
+  /** Returns the sum of all targets. */
+  int totalTarget() {
+    return groups.values().stream().mapToInt(group -> group.target).sum();
   }
 
   /** Returns the group with this name, or all groups if the name is missing. */

@@ -49,6 +49,7 @@ public final class PodAllocator {
   private final FailureLimit failureLimit;
   private final RecoveryMode recoveryMode;
   private final Kubeconfig kubeconfig;
+  private final AllocatorPods pods;
   private final FleetManager manager;
   private final boolean usesClaims;
   private volatile SparkContext sc;
@@ -85,7 +86,7 @@ public final class PodAllocator {
     kubeconfig = new Kubeconfig(conf, client.getConfiguration());
     FleetManager started = null;
     try {
-      AllocatorPods pods = new AllocatorPods(conf, new PodTemplate.Builder(conf, security, steps, client, driverPod), kubeconfig.environment);
+      pods = new AllocatorPods(conf, new PodTemplate.Builder(conf, security, steps, client, driverPod), kubeconfig.environment);
       ObjectNode defaultGroup = pods.defaultGroup();
       usesClaims = defaultGroup.has("claims");
       await(binary);
@@ -137,6 +138,8 @@ public final class PodAllocator {
     // Spark has read both by now. An application may reuse its settings for another SparkContext.
     conf.remove(WATCHER).remove(POLLING);
     executors = manager.attach(backend, scheduler, backend::doRemoveExecutor, this::onLoss);
+    executors.setDisruptionHandler(new PodDisruptions(conf, executors, this::readPod)::onDisrupted);
+    PodRefresher.start(conf, pods, manager);
     BackendPoller poller = new BackendPoller(conf, backend, executors, manager.timer);
     manager.timer.every(POLL_INTERVAL, () -> {
       if (sc.isStopped()) {
@@ -164,6 +167,10 @@ public final class PodAllocator {
       }
       return true;
     });
+  }
+
+  private Pod readPod(String executor) {
+    return client.pods().inNamespace(conf.get("spark.kubernetes.namespace", "default")).withName(pods.podNamePrefix() + executor).get();
   }
 
   /** Uses reflection, because there is no other way to reach the scheduler while the SparkContext is being constructed. */
@@ -202,9 +209,7 @@ public final class PodAllocator {
   }
 
   private void onLoss(ExecutorLoss loss) {
-    if (loss.isFailure) {
-      failureLimit.onFailure(loss);
-    }
+    failureLimit.onLoss(loss, manager.groups.totalTarget());
     recoveryMode.afterLoss(manager, executors);
   }
 

@@ -24,8 +24,17 @@ import scala.collection.Iterable;
 final class PodTemplate {
   /** Evenkeel replaces this text with each executor's number. It is an integer, because feature steps may parse it. */
   static final String PLACEHOLDER = "2147480001";
-  private static final String FEATURE_STEPS = "spark.kubernetes.executor.pod.featureSteps";
+  static final String FEATURE_STEPS = "spark.kubernetes.executor.pod.featureSteps";
   private static final int MAX_HOSTNAME_LENGTH = 63;
+
+  /** Thrown if one template cannot describe the pods that Spark builds. Unlike other errors, a retry does not help. */
+  static final class Unsupported extends SparkException {
+    private static final long serialVersionUID = 1;
+
+    Unsupported(String message) {
+      super(message);
+    }
+  }
 
   /** Runs Spark's feature steps. */
   static final class Builder {
@@ -45,22 +54,28 @@ final class PodTemplate {
 
     /** Throws, naming the responsible setting, if one template cannot describe all pods of the profile. */
     PodTemplate build(ResourceProfile profile) throws SparkException, IOException {
-      PodTemplate template = build(profile, PLACEHOLDER);
+      PodTemplate template = rebuild(profile);
       if (!conf.get(FEATURE_STEPS, "").isBlank()) {
         for (String id : List.of("1", "2")) {
           if (!template.comparableText().replace(PLACEHOLDER, id).equals(build(profile, id).comparableText())) {
-            throw new SparkException(FEATURE_STEPS + " builds pods that differ in more than the executor id");
+            throw new Unsupported(FEATURE_STEPS + " builds pods that differ in more than the executor id");
           }
         }
       }
+      return template;
+    }
+
+    /** Like {@link #build}, for a profile that has passed it. Runs the feature steps only once. */
+    PodTemplate rebuild(ResourceProfile profile) throws SparkException, IOException {
+      PodTemplate template = build(profile, PLACEHOLDER);
       if (!template.name().endsWith(PLACEHOLDER) || template.namePrefix().contains(PLACEHOLDER)) {
-        throw new SparkException(FEATURE_STEPS + " builds pod names that don't end with the executor id");
+        throw new Unsupported(FEATURE_STEPS + " builds pod names that don't end with the executor id");
       }
       if (template.pod.path("metadata").path("ownerReferences").size() > (driverPod.isDefined() ? 1 : 0)) {
-        throw new SparkException("spark.kubernetes.executor.podTemplateFile or a feature step adds ownerReferences");
+        throw new Unsupported("spark.kubernetes.executor.podTemplateFile or a feature step adds ownerReferences");
       }
       if (template.claims.size() > 1) {
-        throw new SparkException("spark.kubernetes.executor.volumes.persistentVolumeClaim.* creates more than one claim per executor");
+        throw new Unsupported("spark.kubernetes.executor.volumes.persistentVolumeClaim.* creates more than one claim per executor");
       }
       return template;
     }
@@ -115,6 +130,11 @@ final class PodTemplate {
   /** Returns the text that precedes the executor id in the pod's name. */
   String namePrefix() {
     return name().substring(0, name().length() - PLACEHOLDER.length());
+  }
+
+  /** Returns whether both templates describe the same pod and claims. */
+  boolean isEquivalentTo(PodTemplate other) {
+    return comparableText().equals(other.comparableText());
   }
 
   /** Returns the PodTemplateSpec. */

@@ -1,0 +1,45 @@
+package org.apache.spark.scheduler.cluster.evenkeel;
+
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** Remembers which executors are lost, in one bit each, and the reasons for the most recent ones. */
+final class LostExecutors {
+  /** Matches the number of dead executors that Spark's UI shows by default, with a wide margin. */
+  private static final int MAX_REASONS = 1000;
+
+  private final BitSet numbers = new BitSet();
+  private final Map<String, String> reasons = new LinkedHashMap<>();
+
+  /** Returns false if the executor was already lost. */
+  synchronized boolean add(String id, String reason) {
+    boolean isNew = !contains(id);
+    if (number(id) >= 0) {
+      numbers.set(number(id));
+      reasons.put(id, reason);
+      if (reasons.size() > MAX_REASONS) {
+        reasons.remove(reasons.keySet().iterator().next());
+      }
+    }
+    return isNew;
+  }
+
+  synchronized boolean contains(String id) {
+    return number(id) >= 0 && numbers.get(number(id));
+  }
+
+  /** Returns why the executor was lost, or null if it was not. */
+  synchronized String reason(String id) {
+    return contains(id) ? reasons.getOrDefault(id, "the executor has ended") : null;
+  }
+
+  /** Returns a negative value if the id is not an executor number. */
+  private static int number(String id) {
+    try {
+      return Integer.parseInt(id);
+    } catch (NumberFormatException e) {
+      return -1;
+    }
+  }
+}

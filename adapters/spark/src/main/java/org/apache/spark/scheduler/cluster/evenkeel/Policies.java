@@ -1,0 +1,70 @@
+package org.apache.spark.scheduler.cluster.evenkeel;
+
+import java.time.Duration;
+import org.apache.spark.SparkConf;
+
+/**
+ * The {@code spark.evenkeel.*} settings for behavior that Spark's own allocator lacks. docs/spark.md describes each.
+ * A zero count or duration turns its policy off.
+ */
+final class Policies {
+  static final String PREFIX = "spark.evenkeel.";
+  static final String MAX_FREE_RETRIES = PREFIX + "maxFreeRetries";
+  static final String AVOID_FAILING_NODES = PREFIX + "avoidFailingNodes";
+  static final String BACKOFF_AFTER = PREFIX + "backoffAfter";
+  private static final Duration MIN_RETRY_DELAY = Duration.ofSeconds(1);
+
+  /** Whether Evenkeel runs as the allocator of a {@code k8s://} application, rather than as its master. */
+  final boolean isAllocator;
+  final int maxFreeRetries;
+  final boolean ignoresNodeLosses;
+  final boolean avoidsFailingNodes;
+  final boolean drainsDisrupted;
+  final boolean replacesEarly;
+  final boolean createsConcurrently;
+  final boolean logsExecutorOutput;
+  final boolean abortsJobs;
+  final int backoffAfter;
+  final Duration containerErrorTimeout;
+  final Duration maxRetryDelay;
+  /** Null unless set, because the default depends on the pod. */
+  final Duration startTimeout;
+  /** Null unless set, because the default depends on the pod. */
+  final Duration podRefreshInterval;
+
+  /** Throws an IllegalArgumentException that names the setting if a value is invalid. */
+  Policies(SparkConf conf) {
+    isAllocator = conf.get("spark.master", "").startsWith("k8s:");
+    maxFreeRetries = count(conf, MAX_FREE_RETRIES, 3);
+    ignoresNodeLosses = conf.getBoolean(PREFIX + "ignoreNodeLosses", true);
+    avoidsFailingNodes = conf.getBoolean(AVOID_FAILING_NODES, true);
+    drainsDisrupted = conf.getBoolean(PREFIX + "drainDisrupted", true);
+    replacesEarly = conf.getBoolean(PREFIX + "replaceEarly", true);
+    createsConcurrently = conf.getBoolean(PREFIX + "concurrentCreates", true);
+    logsExecutorOutput = conf.getBoolean(PREFIX + "logExecutorOutput", true);
+    abortsJobs = conf.getBoolean(PREFIX + "abortJobs", !isAllocator);
+    backoffAfter = count(conf, BACKOFF_AFTER, 0);
+    containerErrorTimeout = duration(conf, PREFIX + "containerErrorTimeout", Duration.ofMinutes(2));
+    maxRetryDelay = duration(conf, PREFIX + "maxRetryDelay", Duration.ofSeconds(2));
+    startTimeout = duration(conf, PREFIX + "startTimeout", null);
+    podRefreshInterval = duration(conf, PREFIX + "podRefreshInterval", null);
+    if (maxRetryDelay.compareTo(MIN_RETRY_DELAY) < 0) {
+      throw new IllegalArgumentException(PREFIX + "maxRetryDelay must be at least 1s");
+    }
+  }
+
+  private static int count(SparkConf conf, String key, int fallback) {
+    return (int) checkNotNegative(key, conf.getInt(key, fallback));
+  }
+
+  private static Duration duration(SparkConf conf, String key, Duration fallback) {
+    return conf.contains(key) ? Duration.ofSeconds(checkNotNegative(key, conf.getTimeAsSeconds(key))) : fallback;
+  }
+
+  private static long checkNotNegative(String key, long value) {
+    if (value < 0) {
+      throw new IllegalArgumentException(key + " must not be negative");
+    }
+    return value;
+  }
+}

@@ -1,0 +1,48 @@
+"""Crashes simulated executors, each with a full log tail. Prints the live heap in bytes after each count in the arguments."""
+
+import json
+import subprocess
+import sys
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+
+from allocator_helpers import KUBECTL, start
+from helpers import wait_until
+
+opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def request(path, patch=None):
+    body, method = (json.dumps(patch).encode(), "PATCH") if patch else (None, "GET")
+    with opener.open(urllib.request.Request(url + path, body, {"Content-Type": "application/merge-patch+json"}, method=method)) as response:
+        return json.load(response)
+
+
+def crash(pod):
+    name = pod["metadata"]["name"]
+    state = {"terminated": {"exitCode": 1, "reason": "Error", "message": (f"a log line of {name}\n" * 100)[:2000]}}
+    container = {**pod["status"]["containerStatuses"][0], "ready": False, "started": False, "state": state}
+    request(f"/{name}/status", {"status": {"phase": "Failed", "containerStatuses": [container]}})
+
+
+def live_heap():
+    memory = sc._jvm.java.lang.Runtime.getRuntime()
+    for _ in range(4):  # the serial collector compacts fully only in every fourth run
+        memory.gc()
+    return memory.totalMemory() - memory.freeMemory()
+
+
+with ExitStack() as stack:
+    proxy = stack.enter_context(subprocess.Popen([KUBECTL, "proxy", "--port=0"], stdout=subprocess.PIPE, text=True))
+    stack.callback(proxy.kill)
+    url = f"http://{proxy.stdout.readline().split()[-1]}/api/v1/namespaces/default/pods"
+    sc = stack.enter_context(start({}))
+    threads = stack.enter_context(ThreadPoolExecutor(4))
+    crashed = 0
+    for count in map(int, sys.argv[1:]):
+        while crashed < count:
+            pods = wait_until(lambda: request("?fieldSelector=status.phase%3DRunning")["items"])[: count - crashed]
+            crashed += len(list(threads.map(crash, pods)))
+        wait_until(lambda: not request("?fieldSelector=status.phase%3DFailed&limit=1")["items"])
+        print(live_heap())

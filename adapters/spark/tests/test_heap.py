@@ -1,0 +1,42 @@
+"""Checks that the driver's heap does not grow with the number of past executors, on simulated nodes.
+
+Requires SPARK_HOME, EVENKEEL_BIN and the `control-plane` binary. HEAP_EXECUTORS sets the number of executors (50,000).
+"""
+
+import json
+import os
+import sys
+import unittest
+from pathlib import Path
+
+from test_allocator import HAND_OVER, SETTINGS
+from test_spark import HERE, Base, Run
+
+BASELINE = 1000
+MAX_GROWTH = 20_000_000
+
+
+class Heap(Base):
+    def test_past_executors_retain_no_heap(self):
+        total = int(os.environ.get("HEAP_EXECUTORS", "50000"))
+        self.assertGreater(total, BASELINE)
+        kubeconfig = self.start_cluster()
+        server = json.loads(Path(kubeconfig).read_text())["clusters"][0]["cluster"]["server"]
+        settings = {
+            **SETTINGS,
+            "executor.instances": 200,
+            "executor.maxNumFailures": 2 * total,
+            "kubernetes.executor.request.cores": "10m",
+            "scheduler.maxRegisteredResourcesWaitingTime": "0s",
+        }
+        run = Run(HERE / "allocator_heap.py", BASELINE, total, master=f"k8s://{server}", kubeconfig=kubeconfig, **settings)
+        self.addCleanup(run.process.kill)
+        out, log = self.assert_succeeds(run, 600 + total // 5)
+        self.assertNotIn(HAND_OVER, log)
+        before, after = map(int, out.split())
+        print(f"heap after {BASELINE} executors: {before / 1e6:.1f} MB; after {total}: {after / 1e6:.1f} MB", file=sys.stderr)
+        self.assertLessEqual(after - before, MAX_GROWTH)
+
+
+if __name__ == "__main__":
+    unittest.main()

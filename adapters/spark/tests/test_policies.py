@@ -1,0 +1,205 @@
+"""Tests what the allocator does beyond Spark's: free retries, loss reasons, logs, metrics, pod refreshes and their settings.
+
+Requires SPARK_HOME, and EVENKEEL_BIN unless EVENKEEL_JAR contains the binary. `Units` needs no cluster and takes seconds.
+"""
+
+import json
+import os
+import re
+import subprocess
+import tempfile
+import unittest
+from contextlib import closing
+from itertools import count
+from pathlib import Path
+
+import skips
+from api_server import wait_until
+from differential.application import Application, Settings
+from differential.cluster import Namespace, control_plane
+from differential.driver import HOME, JAR, Driver, compile_driver
+from differential.kubelet import disruption
+from differential.losses import DELETIONS, Loss, node_pressure
+from differential.steps import LoseTask
+
+HERE = Path(__file__).parent
+CLASS_PATH = f"{JAR}:{HOME}/jars/*"
+FULL_DISK = node_pressure("full node disk", "ephemeral-storage", "88Gi")
+FLEET_FILE_KEYS = r"avoid_nodes|start_timeout|max_pending|relist_every|container_error_timeout|config\.\w+:"
+
+
+def compile_java(name, classes):
+    options = ["-J-XX:TieredStopAtLevel=1", "--release", "11", "-proc:none", "-cp", CLASS_PATH, "-d", classes]
+    subprocess.run(["javac", *options, HERE / name], check=True)
+
+
+class Units(skips.TestCase):
+    def test_policy_checks_pass(self):
+        classes = self.enterContext(tempfile.TemporaryDirectory())
+        compile_java("PolicyChecks.java", classes)
+        main = "org.apache.spark.scheduler.cluster.evenkeel.PolicyChecks"
+        result = subprocess.run(["java", "-XX:TieredStopAtLevel=1", "-cp", f"{CLASS_PATH}:{classes}", main], capture_output=True, text=True)
+        self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+        self.assertEqual(len(result.stdout.splitlines()), (HERE / "PolicyChecks.java").read_text().count("static void test"))
+
+    def test_every_setting_is_documented(self):
+        (source,) = HERE.parent.glob("src/**/Policies.java")
+        names = set(re.findall(r'PREFIX \+ "(\w+)"', source.read_text()))
+        docs = (HERE.parents[2] / "docs/spark.md").read_text().partition("\n### Settings\n")[2].partition("\n### ")[0]
+        self.assertEqual(set(re.findall(r"^\| `spark\.evenkeel\.(\w+)`", docs, re.M)), names)
+
+
+class Applications(skips.TestCase):
+    """All applications share one API server and one JVM."""
+
+    numbers = count()
+
+    @classmethod
+    def setUpClass(cls):
+        cls.directory = Path(cls.enterClassContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
+        compile_driver(cls.directory / "classes")
+        compile_java("TokenStep.java", cls.directory / "classes")
+        cls.server = cls.enterClassContext(control_plane(cls.directory))
+        cls.driver = cls.enterClassContext(closing(Driver(cls.directory / "classes", cls.directory / "driver.log")))
+
+    def start(self, settings=None):
+        """Starts an application with one executor, whose jobs tolerate no task failure."""
+        self.log_start = self.driver.log.stat().st_size
+        namespace = Namespace(self.server, f"policies-{next(self.numbers)}", 2)
+        app = self.enterContext(closing(Application(namespace, self.driver, Settings(1, False, 1, 1000))))
+        command = {"evenkeel.command": os.environ["EVENKEEL_BIN"]} if "EVENKEEL_BIN" in os.environ else {}
+        app.start({"kubernetes.allocation.pods.allocator": "dev.evenkeel.spark.Allocator", **command, **(settings or {})})
+        self.assertTrue(app.uses_evenkeel, self.log())
+        self.addCleanup(lambda: self.assertNotRegex(self.log(), FLEET_FILE_KEYS))
+        return app
+
+    def log(self):
+        return self.driver.log.read_bytes()[self.log_start :].decode(errors="replace")
+
+    def wait_for_log(self, text):
+        wait_until(lambda: text in self.log(), f"the log contains {text!r}")
+
+    def pod(self, app):
+        (executor,) = app.executors
+        return app.namespace.request("GET", f"/pods/{app.kubelet.pods[executor].name}")
+
+    def replace_executor(self, app):
+        """Returns the pod of the replacement."""
+        (executor,) = app.executors
+        app.kubelet.lose(executor, DELETIONS[0])
+        app.wait_until(lambda: app.executors, "the replacement")
+        return self.pod(app)
+
+    def test_a_task_gets_a_bounded_number_of_free_retries(self):
+        app = self.start()
+        for losses, charged in [(3, [False] * 3), (5, [False] * 3 + [True])]:
+            LoseTask((FULL_DISK,) * losses).run(app)
+            job = app.observation.jobs[-1]
+            self.assertEqual((job.charged, bool(job.error)), (charged, True in charged))
+        self.assertRegex(self.log(), r"Lost executor 1 .*low on resource: ephemeral-storage.* was using 88Gi")
+
+    def test_the_loss_reason_of_a_drained_executor_names_the_cause(self):
+        app = self.start()
+        job = app.occupy(app.submit(1), 1, "the task")
+        preemption = Loss("preemption", 143, message="made room for team-b", disruption="PreemptionByScheduler", removal="delete")
+        app.namespace.request(
+            "PATCH", f"/pods/{self.pod(app)['metadata']['name']}/status", {"status": {"conditions": [disruption(preemption)]}}
+        )
+        self.wait_for_log("Draining executor 1")
+        self.driver.call("disconnect executor", "1")
+        app.wait_until(lambda: job.charged, "the loss of the task")
+        self.assertEqual(job.charged, [False])
+        self.assertRegex("\n".join(app.events), r"task \d+ lost.*PreemptionByScheduler.*made room for team-b")
+
+    def test_problems_are_logged_once_and_appear_in_the_metrics(self):
+        metrics = Path(tempfile.mkdtemp(dir=self.directory))
+        sink = {"class": "org.apache.spark.metrics.sink.CsvSink", "directory": str(metrics), "period": "1"}
+        app = self.start({f"metrics.conf.driver.sink.csv.{key}": value for key, value in sink.items()})
+
+        def metric(name):
+            rows = [row for file in metrics.glob(f"*.driver.evenkeel.{name}.csv") for row in file.read_text().splitlines()[1:]]
+            return int(rows[-1].split(",")[1]) if rows else None
+
+        with app.namespace.quota(1):
+            job = app.submit(2)
+            self.wait_for_log("fewer executors than requested (quota: ")
+            wait_until(lambda: (metric("shortfall.quota"), metric("executors.registered")) == (1, 1), "the metrics show the quota")
+            self.assertEqual(metric("executors.target"), 2)
+        app.finish(app.occupy(job, 2, "the freed quota"))
+        self.assertEqual(self.log().count("exceeded quota"), 1, self.log())
+        self.assertIn("Going to request 1 executors", self.log())
+
+        with app.namespace.denial("webhook"):
+            app.kubelet.lose("1", FULL_DISK)
+            wait_until(lambda: metric("losses.create_rejected") >= 3, "three pods were rejected")
+        self.assertEqual(metric("losses.evicted"), 1)
+        self.assertEqual(self.log().count("the image is not signed"), 1, self.log())
+        self.assertNotIn("last output", self.log())
+
+    def test_new_executors_get_an_edited_template(self):
+        file = self.directory / "template.json"
+
+        def write(pool):
+            file.write_text(json.dumps({"apiVersion": "v1", "kind": "Pod", "metadata": {"labels": {"edition": pool}}, "spec": {}}))
+
+        write("first")
+        app = self.start({"kubernetes.executor.podTemplateFile": str(file)})
+        write("second")
+        self.wait_for_log("has changed; running executors stay")
+        app.sleep(2)
+        self.assertEqual(self.pod(app)["metadata"]["labels"]["edition"], "first")
+        file.unlink()
+        self.wait_for_log("Failed to rebuild the executor pod")
+        self.assertEqual(self.replace_executor(app)["metadata"]["labels"]["edition"], "second")
+
+    def test_queued_pods_are_limited_explained_and_withdrawn(self):
+        file = self.directory / "gated.json"
+        file.write_text(json.dumps({"apiVersion": "v1", "kind": "Pod", "spec": {}}))
+        app = self.start({"kubernetes.executor.podTemplateFile": str(file), "kubernetes.allocation.maxPendingPods": "2"})
+        file.write_text(json.dumps({"apiVersion": "v1", "kind": "Pod", "spec": {"schedulingGates": [{"name": "example.com/queue"}]}}))
+        self.wait_for_log("has changed; running executors stay")
+        app.sleep(2)
+        self.driver.call("request executors", 10)
+        self.wait_for_log("spark.kubernetes.allocation.maxPendingPods is reached")
+        self.wait_for_log("fewer executors than requested (waiting for schedule: ")
+        self.assertEqual(len(app.kubelet.pods), 3)
+        self.driver.call("request executors", 1)
+        app.wait_until(lambda: list(app.kubelet.pods) == ["1"], "the removal of the queued pods")
+
+    def test_new_executors_get_a_feature_steps_fresh_token(self):
+        file = self.directory / "step-token"
+        file.write_text("expired")
+        step = {"kubernetes.executor.pod.featureSteps": "TokenStep", "test.tokenFile": str(file)}
+        app = self.start({**step, "evenkeel.podRefreshInterval": "1s"})
+        file.write_text("fresh")
+        self.wait_for_log("has changed; running executors stay")
+        app.sleep(2)
+        self.assertEqual(self.replace_executor(app)["metadata"]["annotations"]["token"], "fresh")
+
+    def test_all_policies_can_be_turned_off(self):
+        switches = ("ignoreNodeLosses", "avoidFailingNodes", "drainDisrupted", "replaceEarly", "concurrentCreates", "logExecutorOutput")
+        amounts = ("maxFreeRetries", "containerErrorTimeout", "startTimeout", "podRefreshInterval")
+        app = self.start({f"evenkeel.{name}": "false" for name in switches} | {f"evenkeel.{name}": "0" for name in amounts})
+        pod = self.pod(app)
+        self.assertEqual(pod["spec"]["containers"][0]["terminationMessagePolicy"], "File")
+        app.namespace.request("PATCH", f"/pods/{pod['metadata']['name']}/status", {"status": {"conditions": [disruption(DELETIONS[2])]}})
+        app.sleep(3)
+        self.assertEqual(list(app.kubelet.pods), ["1"], "the executor should be neither drained nor replaced")
+        self.replace_executor(app)
+        LoseTask((FULL_DISK,)).run(app)
+        self.assertEqual(app.observation.jobs[-1].charged, [True])
+
+    def test_a_job_is_aborted_on_request_but_only_by_a_probe_that_fails_after_it(self):
+        app = self.start({"evenkeel.abortJobs": "true", "evenkeel.backoffAfter": "2"})
+        with app.kubelet.failing_starts(3):
+            app.kubelet.lose("1", DELETIONS[0])
+            job = app.submit(1)
+            app.wait_until(lambda: job.error is not None, "the abort", 120)
+        self.assertIn("Executors can't start: app failed, exit code 1", job.error)
+        later = app.submit(1)
+        app.finish(app.occupy(later, 1, "the next probe", 120))
+        self.assertEqual(later.error, "")
+
+
+if __name__ == "__main__":
+    unittest.main()
