@@ -13,10 +13,11 @@ export SPARK_HOME=$PWD/target/spark-4.0.2
 # The plugin's tests mostly wait, so two run in parallel.
 (
   cd adapters/spark/tests
-  python3 -m unittest test_allocator.Links
+  python3 -m unittest test_allocator.Links test_policies.Units
   python3 -c 'import test_spark; print(*(name for name in dir(test_spark.Short) if name.startswith("test_")), sep="\n")' |
     grep -v "$timed_tests" | xargs -P 2 -I{} python3 -m unittest test_spark.Short.{}
   retry_once python3 -m unittest -k "$timed_tests" test_spark.Short
+  python3 -m unittest test_differential
 )
 
 python3 adapters/spark/tests/suites/run.py target/spark-suites \

@@ -10,10 +10,12 @@ tools=$PWD/target/spark-tools
 allocator_tests() {
   [[ $1 != 3.* ]] || local -x JAVA_HOME=$tools/lib/jvm
   local -x EVENKEEL_BIN=$PWD/target/release/evenkeel
-  local up=$PWD/tests/node/up.sh
+  local up=$PWD/tests/node/up.sh first_seed=$((RANDOM * 10))
   (
     cd adapters/spark/tests &&
-      python3 -m unittest -v test_allocator.Links test_allocator.Simulated test_child_process test_same_pods &&
+      python3 -m unittest -v test_allocator.Links test_allocator.Simulated test_child_process test_policies test_same_pods &&
+      DIFFERENTIAL_SEEDS=$first_seed..$((first_seed + 10)) python3 -m unittest -v test_differential &&
+      { [[ $1 != 4.0.* ]] || python3 -m unittest -v test_heap; } &&
       "$up" python3 -m unittest -v test_allocator.RealExecutors &&
       "$up" python3 -m unittest -v test_cluster_mode.Short &&
       "$up" python3 -m unittest -v test_cluster_mode.Decommissioning &&

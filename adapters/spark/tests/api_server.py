@@ -69,9 +69,9 @@ class Client:
     def items(self, resource: str, query: str = "") -> list[dict[str, Any]]:
         return self.request("GET", f"{CORE}/{resource}?{query}")["items"]
 
-    def grant_spark_role(self) -> None:
+    def grant_spark_role(self, namespace: str = "default") -> None:
         """Gives the service account `spark` the permissions that the Helm chart of Kubeflow's operator grants to drivers."""
-        path, metadata = "/apis/rbac.authorization.k8s.io/v1/namespaces/default", {"name": "spark"}
+        path, metadata = f"/apis/rbac.authorization.k8s.io/v1/namespaces/{namespace}", {"name": "spark"}
         rule = {
             "apiGroups": [""],
             "resources": ["pods", "configmaps", "persistentvolumeclaims", "services"],

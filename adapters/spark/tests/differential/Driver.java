@@ -1,0 +1,145 @@
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.apache.spark.SparkConf;
+import org.apache.spark.TaskFailedReason;
+import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerApplicationEnd;
+import org.apache.spark.scheduler.SparkListenerTaskEnd;
+
+/**
+ * Runs one Spark application after another, together with their executors. It reads commands from stdin and writes events
+ * to stdout, each as a JSON array on one line, and confirms each command with the event "done".
+ */
+public final class Driver extends SparkListener {
+  /** The local property that holds the test's name for a job. */
+  static final String JOB = "differential.job";
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  private final Map<String, HostedExecutor> executors = new ConcurrentHashMap<>();
+  private JavaSparkContext context;
+
+  public static void main(String[] args) throws Exception {
+    Driver driver = new Driver();
+    Executors.newSingleThreadScheduledExecutor().scheduleWithFixedDelay(driver::sendHeartbeats, 10, 10, TimeUnit.SECONDS);
+    BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    for (String line; (line = commands.readLine()) != null;) {
+      String error = "";
+      try {
+        driver.execute(JSON.readTree(line));
+      } catch (Exception | LinkageError e) {
+        e.printStackTrace();
+        error = e.toString();
+      }
+      emit("done", error);
+    }
+    System.exit(0);
+  }
+
+  static void emit(Object... event) {
+    System.out.println(JSON.valueToTree(event).toString());
+  }
+
+  static <K, V> scala.collection.immutable.Map<K, V> emptyMap() {
+    return scala.collection.immutable.Map$.MODULE$.empty();
+  }
+
+  private void execute(JsonNode command) {
+    String subject = command.path(1).asText();
+    switch (command.get(0).asText()) {
+      case "start application":
+        SparkConf conf = new SparkConf(false);
+        command.get(1).fieldNames().forEachRemaining(key -> conf.set(key, command.get(1).get(key).asText()));
+        context = new JavaSparkContext(conf);
+        context.sc().addSparkListener(this);
+        emit("started", context.getConf().contains("spark.evenkeel.url"));
+        break;
+      case "stop application":
+        context.stop();
+        List.copyOf(executors.keySet()).forEach(this::disconnect);
+        break;
+      case "request executors":
+        context.sc().requestTotalExecutors(command.get(1).asInt(), 0, emptyMap());
+        break;
+      case "kill executor":
+        context.sc().killExecutor(subject);
+        break;
+      case "start executor":
+        startExecutor(subject, command.get(2).asText());
+        break;
+      case "disconnect executor":
+        disconnect(subject);
+        break;
+      case "submit job":
+        new Thread(() -> runJob(subject, command.get(2).asInt())).start();
+        break;
+      case "finish task":
+        executors.get(subject).finish(command.get(2).asLong());
+        break;
+      default:
+        throw new IllegalArgumentException("unknown command " + command);
+    }
+  }
+
+  private void startExecutor(String id, String node) {
+    HostedExecutor executor = new HostedExecutor(id, node);
+    try {
+      executor.register();
+      executors.put(id, executor);
+    } catch (Exception e) {
+      e.printStackTrace();
+      executor.rpcEnv().shutdown();
+      emit("exiting", id, 1);
+    }
+  }
+
+  private synchronized void disconnect(String id) {
+    HostedExecutor executor = executors.remove(id);
+    if (executor != null) {
+      executor.rpcEnv().shutdown();
+      executor.rpcEnv().awaitTermination();
+    }
+    emit("disconnected", id);
+  }
+
+  private synchronized void sendHeartbeats() {
+    executors.values().forEach(HostedExecutor::sendHeartbeat);
+  }
+
+  private void runJob(String name, int tasks) {
+    String error = "";
+    try {
+      context.setLocalProperty(JOB, name);
+      try {
+        context.parallelize(Collections.nCopies(tasks, 0), tasks).count();
+      } finally {
+        context.sc().listenerBus().waitUntilEmpty(60_000); // The job's lost tasks must be reported before its end.
+      }
+    } catch (Exception e) {
+      error = e.toString();
+    }
+    emit("job ended", name, error);
+  }
+
+  @Override
+  public void onTaskEnd(SparkListenerTaskEnd end) {
+    if (end.reason() instanceof TaskFailedReason) {
+      TaskFailedReason reason = (TaskFailedReason) end.reason();
+      emit("task lost", end.taskInfo().taskId(), reason.countTowardsTaskFailures(), reason.toErrorString());
+    }
+  }
+
+  @Override
+  public void onApplicationEnd(SparkListenerApplicationEnd end) {
+    emit("stopping");
+  }
+}

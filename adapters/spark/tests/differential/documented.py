@@ -1,0 +1,22 @@
+"""The differences from Spark's allocator that the test accepts. Each must be quoted from the list in docs/spark.md."""
+
+from pathlib import Path
+
+DOCS = (Path(__file__).parents[4] / "docs/spark.md").read_text()
+SECTION = " ".join(DOCS.partition("### Differences from Spark's allocator")[2].partition("\n### ")[0].split())
+
+# How many more attempts than under Spark a task may get, and the losses for which it gets them.
+EXTRA_ATTEMPTS = 3
+FREE_LOSSES = {"memory pressure", "full node disk", "node shutdown", "node loss"}
+
+FREE_ATTEMPTS = "free attempts"
+UNCOUNTED_FAILURES = "uncounted failures"
+QUOTES = {
+    FREE_ATTEMPTS: ["by a node-pressure eviction", "a shutdown", "the node's removal", f"at most {EXTRA_ATTEMPTS} extra attempts"],
+    UNCOUNTED_FAILURES: [
+        "its driver may keep waiting where Spark's exits with 11",
+        "Node losses don't count",
+        "From 4.2, Spark counts every failed create",
+        "Executors that fail before they register count no faster",
+    ],
+}

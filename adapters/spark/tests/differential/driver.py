@@ -1,0 +1,70 @@
+"""Controls a JVM that runs Driver.java. Starting one costs more CPU time than a whole sequence, so applications reuse it."""
+
+import json
+import os
+import queue
+import subprocess
+import threading
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+HOME = Path(os.environ["SPARK_HOME"])
+JAR = Path(os.environ.get("EVENKEEL_JAR", Path(__file__).parents[2] / "target/evenkeel-spark.jar"))
+JAVA_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Xmn128m"
+COMMAND_TIMEOUT = 300
+
+
+class DriverError(Exception):
+    """A command failed, or the JVM has exited."""
+
+
+def compile_driver(classes: Path) -> None:
+    options = ["-J-XX:TieredStopAtLevel=1", "--release", "11", "-proc:none", "-nowarn", "-cp", HOME / "jars/*", "-d", classes]
+    subprocess.run(["javac", *options, *Path(__file__).parent.glob("*.java")], check=True)
+
+
+class Driver:
+    def __init__(self, classes: Path, log: Path) -> None:
+        self.log = log
+        self.on_event: Callable[..., None] = lambda *_: None
+        self._results: queue.SimpleQueue[str] = queue.SimpleQueue()
+        self._lock = threading.Lock()
+        options = ["--master", "local", "--driver-memory", "512m", "--driver-java-options", JAVA_OPTIONS]
+        options += ["--driver-class-path", f"{JAR}:{classes}", "--class", "Driver", "spark-internal"]
+        # The settings name the API server. The user's kubeconfig and proxy must not apply.
+        env = {key: value for key, value in os.environ.items() if not key.lower().endswith("_proxy")}
+        env |= {"KUBECONFIG": str(log.with_name("no-kubeconfig")), "SPARK_LOCAL_IP": "127.0.0.1"}
+        with log.open("a") as file:
+            pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": file}
+            self.process = subprocess.Popen([HOME / "bin/spark-submit", *options], cwd=log.parent, env=env, text=True, **pipes)
+        self._reader = threading.Thread(target=self._read_events, daemon=True)
+        self._reader.start()
+
+    def call(self, *command: Any) -> None:
+        """Executes a command. The events that it causes directly have been delivered when this returns."""
+        with self._lock:
+            try:
+                os.write(self.process.stdin.fileno(), json.dumps(command).encode() + b"\n")
+                error = self._results.get(timeout=COMMAND_TIMEOUT)
+            except (OSError, ValueError, queue.Empty) as cause:
+                error = repr(cause)
+        if error:
+            raise DriverError(f"{command[0]}: {error}")
+
+    def close(self) -> None:
+        self.process.kill()  # evenkeel exits when its parent does
+        self._reader.join()
+        self.process.stdin.close()
+        self.process.stdout.close()
+
+    def _read_events(self) -> None:
+        for line in self.process.stdout:
+            if line.startswith('["'):
+                name, *args = json.loads(line)
+                if name == "done":
+                    self._results.put(*args)
+                else:
+                    self.on_event(name, *args)
+        self.on_event("exited", self.process.wait())
+        self._results.put("the driver has exited")

@@ -1,0 +1,130 @@
+"""The steps of a sequence. Each begins and ends with the configured number of idle executors, and without any fault."""
+
+import math
+import time
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import dataclass
+from itertools import groupby
+
+from differential.application import PATIENCE, POD_PREFIX, Application
+from differential.cluster import DENIALS
+from differential.losses import DELETIONS, Loss
+
+# The faults under which the API server refuses to create pods.
+REFUSALS = (*DENIALS, "quota", "shared quota", "taken names")
+SHORTAGES = (*REFUSALS, "full pool", "API outage", "registry outage", "startup fault", "failed starts", "none")
+
+
+@dataclass(frozen=True)
+class LoseTask:
+    """Runs a job of one task, whose executor suffers the next of the losses in each attempt. The attempt after the last succeeds."""
+
+    losses: tuple[Loss, ...]
+    full_pool: bool = False
+    # The length of an API outage that begins just before the first loss.
+    outage: int = 0
+
+    def __str__(self) -> str:
+        runs = (f"{len(list(run))} x {loss}" for loss, run in groupby(self.losses))
+        return f"LoseTask({', '.join(runs)}, full_pool={self.full_pool}, outage={self.outage})"
+
+    def run(self, app: Application) -> None:
+        with app.full_pool() if self.full_pool else nullcontext():
+            job = app.submit(1)
+
+            def has_recovered() -> bool:
+                return len(app.executors) >= app.settings.executors and (job.error is not None or bool(app.running(job)))
+
+            app.wait_until(has_recovered, "the first attempt")
+            for number, loss in enumerate(self.losses, 1):
+                if job.error is not None:
+                    break
+                (executor,) = app.running(job).values()
+                outage = self.outage if number == 1 else 0
+                with app.proxy.outage() if outage else nullcontext():
+                    app.kubelet.lose(executor, loss)
+                    app.sleep(outage)
+                app.sleep(max(0, loss.exit_delay - outage))
+                app.measure(f"replacement {number}", has_recovered)
+            app.finish(job)
+
+
+@dataclass(frozen=True)
+class Shortage:
+    """Runs a job that needs new executors while a fault keeps them from starting."""
+
+    fault: str
+    # The duration in seconds, or the number of taken names or failed starts.
+    size: int
+    # How many executors are lost when the fault begins, and how many more than the configured number the job needs.
+    lost: int
+    extra: int
+    loss: Loss = DELETIONS[0]
+
+    def run(self, app: Application) -> None:
+        tasks = app.settings.executors + self.extra
+        # A shared quota outlasts the fault: the job gets the share of the other application's pods.
+        with app.namespace.quota(tasks) if self.fault == "shared quota" else nullcontext():
+            self._run_job(app, tasks)
+
+    def _run_job(self, app: Application, tasks: int) -> None:
+        with self._inject(app):
+            app.trace(f"FAULT: {self.fault} begins")
+            for executor in app.oldest_executors()[: self.lost]:
+                app.kubelet.lose(executor, self.loss)
+            job = app.submit(tasks)
+            if self.fault in ("taken names", "failed starts", "none"):
+                app.occupy(job, tasks, "executors despite the fault")
+            else:
+                app.sleep(self.size)
+            if self.fault == "quota":
+                app.occupy(job, app.settings.executors, "executors within the quota")
+                for executor in app.oldest_executors():
+                    app.kubelet.lose(executor, DELETIONS[0])
+                app.occupy(job, app.settings.executors, "quota that the application has freed")
+        app.trace(f"FAULT: {self.fault} ends")
+        app.finish(app.occupy(job, tasks, "executors after the fault"))
+
+    def _inject(self, app: Application) -> AbstractContextManager[None]:
+        match self.fault:
+            case "quota":
+                return app.namespace.quota(app.settings.executors)
+            case "shared quota":
+                return app.namespace.other_pods({f"other-{index}": None for index in range(self.extra)})
+            case "taken names":
+                ids = range(app.kubelet.highest_id + 1, app.kubelet.highest_id + 1 + self.size)
+                return app.namespace.other_pods({f"{POD_PREFIX}-exec-{executor}": None for executor in ids})
+            case "full pool":
+                return app.full_pool()
+            case "API outage":
+                return app.proxy.outage()
+            case "registry outage":
+                return app.kubelet.registry_outage()
+            case "startup fault":
+                return app.kubelet.failing_starts(math.inf)
+            case "failed starts":
+                return app.kubelet.failing_starts(self.size)
+            case "none":
+                return nullcontext()
+        return app.namespace.denial(self.fault)
+
+
+@dataclass(frozen=True)
+class FailUntilExit:
+    """Fails every new executor at startup until the driver exits. The application would have survived any shorter fault."""
+
+    extra: int
+
+    def run(self, app: Application) -> None:
+        started = time.monotonic()
+        try:
+            with app.kubelet.failing_starts(math.inf):
+                for executor in app.oldest_executors():
+                    app.kubelet.lose(executor, DELETIONS[0])
+                app.submit(app.settings.executors + self.extra)
+                app.wait_until(lambda: False, "the driver's exit", 2 * PATIENCE)
+        finally:
+            app.observation.survived = time.monotonic() - started
+
+
+Step = LoseTask | Shortage | FailUntilExit

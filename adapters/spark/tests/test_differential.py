@@ -1,0 +1,106 @@
+"""Runs seeded sequences of faults under Spark's allocator and under Evenkeel's, and checks that Evenkeel is never worse.
+
+Requires SPARK_HOME, and EVENKEEL_BIN unless EVENKEEL_JAR contains the binary. docs/testing.md lists the other variables.
+"""
+
+import os
+import queue
+import sys
+import tempfile
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from pathlib import Path
+
+import skips
+from differential import documented
+from differential.application import Job, Observation, Settings
+from differential.cluster import control_plane
+from differential.driver import compile_driver
+from differential.losses import CRASHES, DISRUPTIONS
+from differential.rules import Comparison
+from differential.runner import Runner
+from differential.sequences import Sequence, generate
+from differential.steps import LoseTask
+
+DEFAULT_SEEDS = "1 2 3"
+
+
+def parse_seeds(text):
+    """Parses seeds and half-open ranges, such as `7 10..20`."""
+    ranges = [[int(bound) for bound in word.split("..")] for word in text.split()]
+    return [seed for first, *end in ranges for seed in range(first, end[0] if end else first + 1)]
+
+
+class Documentation(skips.TestCase):
+    def test_each_allowed_difference_is_documented(self):
+        self.assertEqual([quote for quotes in documented.QUOTES.values() for quote in quotes if quote not in documented.SECTION], [])
+
+
+class Rules(skips.TestCase):
+    """Checks that the comparison notices each kind of difference."""
+
+    def violations(self, loss, spark, evenkeel):
+        sequence = Sequence(0, Settings(1, False, max_task_failures=1, max_executor_failures=3), (LoseTask((loss,) * 12),))
+        return [text.partition(":")[0] for text in Comparison(sequence, 1, spark, evenkeel, latency=1).violations]
+
+    def failed_job(self, *charged):
+        return Observation(jobs=[Job(dict.fromkeys(range(len(charged)), "1"), list(charged), "aborted")])
+
+    def test_only_evenkeel_ends_the_application_or_the_job(self):
+        self.assertEqual(self.violations(CRASHES[0], Observation(), Observation(exit_code=11)), ["rule 1"])
+        self.assertEqual(self.violations(CRASHES[0], Observation(jobs=[Job(error="")]), self.failed_job()), ["rule 1"])
+        late, early = Observation(exit_code=11, survived=30), Observation(exit_code=11, survived=20)
+        self.assertEqual(self.violations(CRASHES[0], late, early), ["rule 1"])
+        self.assertEqual(self.violations(CRASHES[0], early, late), [])
+
+    def test_extra_attempts_are_bounded_and_only_for_node_losses(self):
+        spark = self.failed_job(True)
+        self.assertEqual(self.violations(DISRUPTIONS[0], spark, self.failed_job(*[False] * 3, True)), [])
+        self.assertEqual(self.violations(DISRUPTIONS[0], spark, self.failed_job(*[False] * 4, True)), ["rule 2"])
+        self.assertEqual(self.violations(CRASHES[0], spark, self.failed_job(False, True)), ["undocumented"])
+
+    def test_crashes_count_toward_the_failure_limit(self):
+        self.assertEqual(self.violations(CRASHES[0], Observation(exit_code=11), Observation(crashes=3)), [])
+        self.assertEqual(self.violations(CRASHES[0], Observation(exit_code=11), Observation(crashes=4)), ["rule 2"])
+
+    def test_capacity_stays_unused(self):
+        spark = Observation(waits={"replacement 1": 2})
+        self.assertEqual(self.violations(CRASHES[0], spark, Observation(waits={"replacement 1": 7.9})), [])
+        self.assertEqual(self.violations(CRASHES[0], spark, Observation(waits={"replacement 1": 1, "replacement 2": 8.1})), ["rule 3"])
+        self.assertEqual(self.violations(CRASHES[0], spark, Observation(stuck="replacement 1")), ["rule 3"])
+
+
+class Sequences(skips.TestCase):
+    def test_evenkeel_is_never_worse_than_spark(self):
+        seeds = parse_seeds(os.environ.get("DIFFERENTIAL_SEEDS", DEFAULT_SEEDS))
+        self.assertTrue(seeds)
+        parallelism = min(len(seeds), int(os.environ.get("DIFFERENTIAL_JOBS", "3")))
+        directory = Path(os.environ.get("DIFFERENTIAL_LOGS") or self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        directory.mkdir(exist_ok=True)
+        compile_driver(directory / "classes")
+        server = self.enterContext(control_plane(directory))
+        runners = queue.SimpleQueue()
+        for index in range(parallelism):
+            (logs := directory / f"drivers-{index}").mkdir()
+            runners.put(self.enterContext(closing(Runner(server, directory / "classes", logs, os.environ.get("EVENKEEL_BIN")))))
+
+        def run(seed):
+            runner = runners.get()
+            try:
+                result = runner.run(generate(seed))
+            finally:
+                runners.put(runner)
+            (directory / f"seed-{seed}.txt").write_text(result.report())
+            print(result.summary(), file=sys.stderr, flush=True)
+            return result
+
+        with ThreadPoolExecutor(parallelism) as pool:
+            for result in pool.map(run, seeds):
+                with self.subTest(seed=result.sequence.seed):
+                    if result.violations:
+                        self.fail(result.report())
+
+
+if __name__ == "__main__":
+    unittest.main()
