@@ -36,7 +36,10 @@ fn completions(machine: &Machine, words: &[&str]) -> Vec<String> {
         .current_dir(machine.path())
         .env("PATH", path);
     for (name, value) in program.get_envs() {
-        bash.env(name, value.expect("it is set"));
+        match value {
+            Some(value) => bash.env(name, value),
+            None => bash.env_remove(name),
+        };
     }
     let (_, out, err) = decode_output(&bash.output().expect("the process starts"));
     assert_eq!(err, "", "{words:?}");
