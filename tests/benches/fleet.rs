@@ -1,11 +1,12 @@
 //! Builds fleets in a given state for benchmarks, using only the public API.
 
 use evenkeel::core::{
-    ActionId, Config, Controller, ExecutorId, Group, Input, Output, RequestId, Revision, Time, Uid,
+    ActionId, Config, Controller, ExecutorId, Group, Output, RequestId, Revision, Time, Uid,
     input::{
         Checkpoint, ClaimView, ContainerView, DesiredChange, DesiredGroup, EngineReport, Labels,
-        LeaseResult, Listing, MemoryView, Outcome, Phase, PodView, WatchEvent,
+        LeaseResult, MemoryView, Phase,
     },
+    observed::{Input, Listing, Outcome, PodView, WatchEvent},
     output::Action,
 };
 use std::collections::BTreeMap;
@@ -55,10 +56,9 @@ impl Cluster {
 
     /// Returns a watch event for the deletion of the executor's pod, last seen at `stage`.
     pub fn deleted_event(&mut self, executor: ExecutorId, stage: Stage) -> Input {
-        let event = WatchEvent::Left(PodView {
-            deleting: Some(30),
-            ..self.pod(executor, stage)
-        });
+        let mut pod = self.pod(executor, stage);
+        pod.deleting = Some(30);
+        let event = WatchEvent::Left(pod);
         self.event(event)
     }
 
@@ -137,15 +137,13 @@ impl Fleet {
 
     /// Returns the response to the most recent list request.
     pub fn listed(&mut self, pods: Vec<PodView>, claims: Vec<ClaimView>) -> Input {
+        let started = self.cluster.now();
+        let mut listing = Listing::new(self.cluster.next_revision(), pods);
+        listing.claims = claims;
         Input::Listed {
             request: self.list_request,
-            started: self.cluster.now(),
-            outcome: Ok(Listing {
-                revision: self.cluster.next_revision(),
-                pods,
-                claims,
-                undecodable: Vec::new(),
-            }),
+            started,
+            outcome: Ok(listing),
         }
     }
 
@@ -157,7 +155,7 @@ impl Fleet {
 
     /// Feeds `input` to the controller, drains its outputs, and returns their number.
     pub fn handle(&mut self, input: Input) -> usize {
-        self.controller.handle(self.cluster.now(), input);
+        self.controller.observe(self.cluster.now(), input);
         let mut outputs = 0;
         while let Some(output) = self.controller.poll() {
             outputs += 1;
@@ -208,7 +206,7 @@ impl Fleet {
 
     /// Registers the executor with the engine.
     pub fn register(&mut self, executor: ExecutorId) {
-        self.handle(Input::Engine(EngineReport::Registered(executor)));
+        self.handle(Input::from(EngineReport::Registered(executor)));
     }
 
     /// Completes the replacement of an executor whose failure was just observed, and returns the
@@ -283,23 +281,21 @@ fn pod(executor: ExecutorId, revision: Revision, stage: Stage) -> PodView {
     };
     let ip = || format!("10.{}.{}.{}", n >> 16 & 255, n >> 8 & 255, n & 255).into();
     let bytes = 4 << 30;
-    PodView {
-        phase,
-        node: Some(format!("node-{}.example.internal", n / 30).into()),
-        ip: (stage != Stage::Pending).then(ip),
-        ready: stage == Stage::Running,
-        main: Some(main),
-        waiting: match stage {
-            Stage::Pending => vec!["ContainerCreating".into()],
-            _ => Vec::new(),
-        },
-        memory: Some(MemoryView {
-            limit: bytes,
-            asked: bytes,
-            infeasible: false,
-        }),
-        ..PodView::accepted(executor.pod_name(FLEET), labels, uid(executor), revision)
+    let mut view = PodView::accepted(executor.pod_name(FLEET), labels, uid(executor), revision);
+    view.phase = phase;
+    view.node = Some(format!("node-{}.example.internal", n / 30).into());
+    view.ip = (stage != Stage::Pending).then(ip);
+    view.ready = stage == Stage::Running;
+    view.main = Some(main);
+    if stage == Stage::Pending {
+        view.conditions.waiting = vec!["ContainerCreating".into()];
     }
+    view.memory = Some(MemoryView {
+        limit: bytes,
+        asked: bytes,
+        infeasible: false,
+    });
+    view
 }
 
 /// Returns a UID in the compact form of a 36-character UUID.

@@ -11,7 +11,7 @@ mod live;
 
 use clap::Parser;
 use cpu_time::ThreadTime;
-use evenkeel::core::{Change, ExecutorId, Input};
+use evenkeel::core::{ExecutorId, observed::Input};
 use fleet::{Fleet, Stage};
 use floor::{Floor, Record};
 use std::{
@@ -153,7 +153,7 @@ fn measure_apply(n: u32, figures: &mut Figures) {
                     if keeps {
                         *kept = Some(snapshot.clone());
                     }
-                    snapshot.apply(&config, cluster.now(), Change::Input(input));
+                    snapshot.observe(&config, cluster.now(), input);
                 }
             },
         );

@@ -6,9 +6,10 @@ mod fleet;
 
 use criterion::{BatchSize, Criterion};
 use evenkeel::core::{
-    ExecutorId, Input, Span,
+    ExecutorId, Span,
     config::{Claims, Shrink},
     input::EngineReport,
+    observed::Input,
 };
 use fleet::{Fleet, Stage, claim, config, set_target};
 use std::time::Duration;
@@ -106,7 +107,7 @@ fn shrinking(criterion: &mut Criterion, n: u32) {
     let mut fleet = Fleet::running(config, n);
     for nth in 1..=n {
         let executor = ExecutorId::new(1, nth);
-        fleet.handle(Input::Engine(EngineReport::Idle { executor, keep: 0 }));
+        fleet.handle(Input::from(EngineReport::Idle { executor, keep: 0 }));
     }
     fleet.cluster.wait(timeout.0);
     bench(
