@@ -106,12 +106,18 @@ impl Controller {
         self.update_schedulers(at, &input);
         self.run_idle_check(at);
         let mut passes = 0;
-        let (plan, details) = loop {
+        let plan = loop {
             passes += 1;
             let last = passes > MAX_PASSES;
-            let (plan, details) = plan(&self.snapshot, &self.desired, &self.config, last);
+            let plan = plan(
+                &self.snapshot,
+                &self.desired,
+                &self.config,
+                last,
+                &mut self.details,
+            );
             if last || plan.is_settled() {
-                break (plan, details);
+                break plan;
             }
             self.issue(at, plan);
         };
@@ -119,9 +125,6 @@ impl Controller {
         self.run_shutdown(at);
         self.run_list_watch(at);
         self.wake = plan.wake;
-        if *self.details != details {
-            self.details = Arc::new(details);
-        }
         self.emit_status(plan);
     }
 

@@ -32,7 +32,7 @@ use crate::{
 };
 use im::OrdMap;
 use serde::{Deserialize, Serialize};
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 /// The engine's desired state. Requests for individual executors (release, kill) are stored in the
 /// snapshot instead.
@@ -72,19 +72,20 @@ impl Desired {
 /// `Plan::wake` does not include the lease's expiry, which the controller tracks separately.
 #[must_use]
 pub fn reconcile(snapshot: &Snapshot, desired: &Desired, config: &Config) -> Plan {
-    plan(snapshot, desired, config, true).0
+    plan(snapshot, desired, config, true, &mut Arc::default())
 }
 
-/// Like [`reconcile`], but also returns the details of the status. Computes the status and its
+/// Like [`reconcile`], but also updates the `details` of the status. Computes the status and its
 /// details only if the plan is settled or `force_status` is set.
 pub(crate) fn plan(
     snapshot: &Snapshot,
     desired: &Desired,
     config: &Config,
     force_status: bool,
-) -> (Plan, Details) {
+    details: &mut Arc<Details>,
+) -> Plan {
     let groups = summarize_groups(snapshot, desired);
-    let mut planner = Planner::new(snapshot, desired, config, &groups);
+    let mut planner = Planner::new(snapshot, desired, config, &groups, details);
     planner.emit_notices();
     planner.emit_backoff_notices();
     // `shutdown: leave` hands the executors over unchanged, so no actions are planned.
@@ -113,7 +114,7 @@ pub(crate) fn plan(
     let mut plan = planner.plan;
     let order = |decision: &Decision| action_order(snapshot, decision);
     plan.decisions.sort_by_cached_key(order);
-    (plan, planner.details)
+    plan
 }
 
 /// The inputs and intermediate results of one reconcile pass. The submodules implement its steps.
@@ -131,7 +132,7 @@ struct Planner<'a> {
     /// FAIL-1, COST: the reason why the fleet creates no more executors, if any.
     stopped: Option<Reason>,
     plan: Plan,
-    details: Details,
+    details: &'a mut Arc<Details>,
 }
 
 impl<'a> Planner<'a> {
@@ -140,6 +141,7 @@ impl<'a> Planner<'a> {
         desired: &'a Desired,
         config: &'a Config,
         groups: &'a [GroupSummary<'a>],
+        details: &'a mut Arc<Details>,
     ) -> Self {
         let in_flight = snapshot.limiter.others_in_flight;
         let mut planner = Self {
@@ -156,7 +158,7 @@ impl<'a> Planner<'a> {
             delete_budget: shrink::DeleteBudget::default(),
             stopped: snapshot.budget.halted.then_some(Reason::Halted),
             plan: Plan::default(),
-            details: Details::default(),
+            details,
         };
         if let Some((at, limit)) = snapshot.next_cost_limit(config) {
             if at <= snapshot.now {

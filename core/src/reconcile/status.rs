@@ -6,9 +6,9 @@ use crate::{
     details::Reason,
     input::Shutdown,
     plan::{Class, GroupStatus, Unfilled, Unmet},
-    types::Time,
+    types::{Group, Time},
 };
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 const CLASSES: [Class; 8] = [
     Class::Requested,
@@ -24,7 +24,8 @@ const CLASSES: [Class; 8] = [
 /// A group's shortfall, by precise reason and by the [`Unmet`] that each reason is reported as.
 #[derive(Default)]
 pub(super) struct Shortfalls {
-    reasons: BTreeMap<Reason, Unfilled>,
+    /// Ordered by reason.
+    reasons: Vec<(Reason, Unfilled)>,
     unmet: BTreeMap<Unmet, Unfilled>,
 }
 
@@ -35,7 +36,14 @@ impl Shortfalls {
             unfilled.executors += executors;
             unfilled.until = unfilled.until.or(until);
         };
-        add(self.reasons.entry(reason).or_default());
+        let found = self
+            .reasons
+            .binary_search_by_key(&reason, |(reason, _)| *reason);
+        let index = found.unwrap_or_else(|index| {
+            self.reasons.insert(index, (reason, Unfilled::default()));
+            index
+        });
+        add(&mut self.reasons[index].1);
         if let Some(unmet) = reason.unmet() {
             add(self.unmet.entry(unmet).or_default());
         }
@@ -49,6 +57,29 @@ impl Planner<'_> {
             self.plan.groups.insert(summary.group.clone(), status);
         }
         self.plan.findings = self.snapshot.findings.all().clone();
+        let exists = |group: &Group| self.plan.groups.contains_key(group);
+        if !self.details.reasons.keys().all(exists) {
+            Arc::make_mut(self.details)
+                .reasons
+                .retain(|group, _| exists(group));
+        }
+    }
+
+    /// Updates a group's reasons in the details. This runs for every input, so it reuses their maps.
+    fn store_reasons(&mut self, group: &Group, reasons: &[(Reason, Unfilled)]) {
+        let stored = self.details.reasons.get(group).into_iter().flatten();
+        if stored.eq(reasons.iter().map(|(reason, unfilled)| (reason, unfilled))) {
+            return;
+        }
+        let groups = &mut Arc::make_mut(self.details).reasons;
+        if reasons.is_empty() {
+            groups.remove(group);
+        } else if let Some(stored) = groups.get_mut(group) {
+            stored.retain(|known, _| reasons.iter().any(|(reason, _)| reason == known));
+            stored.extend(reasons.iter().copied());
+        } else {
+            groups.insert(group.clone(), reasons.iter().copied().collect());
+        }
     }
 
     fn group_status(&mut self, index: usize, summary: &GroupSummary<'_>) -> GroupStatus {
@@ -86,9 +117,7 @@ impl Planner<'_> {
             self.record_shortfall(index, Reason::Updating, tally.open_writes.into(), None);
         }
         let Shortfalls { reasons, unmet } = std::mem::take(&mut self.shortfalls[index]);
-        if !reasons.is_empty() {
-            self.details.reasons.insert(summary.group.clone(), reasons);
-        }
+        self.store_reasons(summary.group, &reasons);
         let mut by_class = BTreeMap::new();
         for class in CLASSES
             .into_iter()
