@@ -30,7 +30,8 @@
 //! | `fake` | an in-memory Kubernetes with virtual time, for your tests |
 //! | `file` | fleet files |
 //! | `http` | a control API for engines in other languages, and metrics; includes `file` and `page` |
-//! | `operator` | the internals of `evenkeel operator`; includes `http` and `kube`; not a stable API |
+//! | `driver` | running a fleet file, as `evenkeel run` does; includes `fake` and `http` |
+//! | `operator` | the internals of `evenkeel operator`; includes `driver` and `kube`; not a stable API |
 //! | `page` | flight records rendered as HTML pages |
 //! | `openapi` | the generator of the control API's OpenAPI document; not a stable API |
 //! | `mutants` | nothing; kept for programs that enable it |
@@ -49,6 +50,8 @@ compile_error!(
 pub mod autoscale;
 pub mod defaults;
 mod deprecated;
+#[cfg(feature = "driver")]
+pub mod driver;
 #[cfg(any(feature = "file", feature = "kube"))]
 mod encoding;
 #[cfg(feature = "fake")]

@@ -312,6 +312,21 @@ pub fn end(text: &str) -> String {
     }
 }
 
+/// Formats a number of executors, such as `3 executors`.
+#[must_use]
+pub fn executors(count: u64) -> String {
+    pluralize(count, "executor")
+}
+
+/// Formats a count with a singular or plural noun, such as `3 groups`.
+#[must_use]
+pub fn pluralize(count: u64, noun: &str) -> String {
+    match count {
+        1 => format!("1 {noun}"),
+        count => format!("{count} {noun}s"),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

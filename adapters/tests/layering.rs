@@ -9,7 +9,7 @@ use std::{
 
 const CLUSTER_ADAPTERS: [&str; 3] = ["fake", "kube", "process"];
 /// The adapters that drive or present a fleet. They are built on the shell.
-const FRONT_ENDS: [&str; 5] = ["file", "http", "operator", "page", "reporter"];
+const FRONT_ENDS: [&str; 6] = ["driver", "file", "http", "operator", "page", "reporter"];
 /// The shell's types that the crate root re-exports.
 const SHELL_EXPORTS: [&str; 5] = ["Event", "Fleet", "FleetBuilder", "Handle", "Running"];
 /// Keeps the public path `kube::Reporter`. The adapter itself does not use the reporter.
@@ -158,6 +158,40 @@ fn process_cluster_shares_only_the_store_with_the_fake() {
     assert!(simulation.iter().all(|module| graph.contains_key(*module)));
     assert_eq!(find_chain(&graph, "process", &simulation), None);
     assert_eq!(find_chain(&graph, "store", &CLUSTER_ADAPTERS), None);
+}
+
+/// The driver combines the other modules, so only the operator may be built on it.
+#[test]
+fn only_the_operator_depends_on_the_driver() {
+    let graph = module_graph();
+    assert!(graph["operator"].contains("driver"));
+    for module in graph.keys() {
+        if !["driver", "operator"].contains(&module.as_str()) {
+            assert_eq!(find_chain(&graph, module, &["driver"]), None);
+        }
+    }
+    assert_eq!(find_chain(&graph, "driver", &["operator"]), None);
+}
+
+/// A second copy of the wiring would miss the keys that are added to fleet files.
+#[test]
+fn operator_and_command_leave_starts_and_edits_to_the_driver() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    for dir in ["src/operator", "cli/src/run"] {
+        for entry in fs::read_dir(root.join(dir)).expect("directory is readable") {
+            let path = entry.expect("entry is readable").path();
+            let code = production_code(&fs::read_to_string(&path).expect("source is readable"));
+            for call in [
+                "Fleet::builder(",
+                "Reporter::start(",
+                ".set_group(",
+                ".amend_group(",
+                ".configure(",
+            ] {
+                assert!(!code.contains(call), "{} calls {call}", path.display());
+            }
+        }
+    }
 }
 
 #[test]

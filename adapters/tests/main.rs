@@ -13,6 +13,8 @@ mod changes_over_http;
 mod changing_on_fake;
 #[cfg(feature = "fake")]
 mod costs_on_fake;
+#[cfg(feature = "driver")]
+mod driver;
 #[cfg(feature = "fake")]
 mod engine_on_fake;
 #[cfg(feature = "fake")]

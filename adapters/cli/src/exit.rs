@@ -1,6 +1,6 @@
 //! Exit statuses and the command's error type.
 
-use evenkeel::file::FileError;
+use evenkeel::{driver, file::FileError};
 use std::process::ExitCode;
 
 /// The exit status of the command.
@@ -52,5 +52,16 @@ impl From<&str> for CliError {
 impl From<FileError> for CliError {
     fn from(error: FileError) -> Self {
         error.to_string().into()
+    }
+}
+
+impl From<driver::Error> for CliError {
+    fn from(error: driver::Error) -> Self {
+        let exit = match error {
+            driver::Error::Invalid(_) => Exit::Usage,
+            driver::Error::Unreachable(_) => Exit::Unreachable,
+            _ => Exit::Failed,
+        };
+        Self(exit, error.to_string())
     }
 }

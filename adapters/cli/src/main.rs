@@ -13,17 +13,16 @@ mod manage;
 mod messages;
 mod operator;
 mod print;
-mod reload;
 mod replay;
 mod report;
 mod run;
 mod runtime;
 mod show;
-mod stdio;
 mod validate;
 
 use args::{Cli, Command};
 use clap::Parser;
+use evenkeel::file::stdio;
 use exit::CliError;
 use std::process::ExitCode;
 

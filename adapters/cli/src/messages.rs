@@ -26,16 +26,3 @@ const MAX_LISTED_IDS: usize = 10;
 pub fn ids(ids: Vec<String>) -> String {
     some(ids.into_iter(), MAX_LISTED_IDS, ", ")
 }
-
-/// Formats a number of executors, such as `3 executors`.
-pub fn executors(count: u64) -> String {
-    pluralize(count, "executor")
-}
-
-/// Formats a count with a singular or plural noun, such as `3 groups`.
-pub fn pluralize(count: u64, noun: &str) -> String {
-    match count {
-        1 => format!("1 {noun}"),
-        count => format!("{count} {noun}s"),
-    }
-}

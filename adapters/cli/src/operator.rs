@@ -4,10 +4,10 @@ use crate::{
     args::{KubeArgs, parse_address},
     exit::{CliError, Exit},
     print,
-    run::{bind, metrics::Metrics, serve},
     runtime::runtime,
 };
 use evenkeel::{
+    driver::command::{self, Metrics},
     kube::KubeCluster,
     operator::{self, OperatorError, Options},
     template::FieldPath,
@@ -94,9 +94,9 @@ pub fn operator(args: &Args) -> Result<Exit, CliError> {
                 _ = terminate.recv() => {}
             }
         };
-        serve::raise_nofile_limit();
+        command::raise_nofile_limit();
         let listen = |address| {
-            bind::listen(address).map_err(|reason| format!("--listen {address}: {reason}"))
+            command::listen(address).map_err(|reason| format!("--listen {address}: {reason}"))
         };
         let listener = args.listen.map(listen).transpose()?;
         if listener.is_none() {
@@ -109,8 +109,9 @@ pub fn operator(args: &Args) -> Result<Exit, CliError> {
         let cluster = cluster.map_err(|error| error.to_string())?;
         let mut options = Options::default();
         options.all_namespaces = args.all_namespaces;
-        if let Some(address) = args.metrics_listen {
-            serve::start_metrics_server(address)?;
+        let serve_metrics = |address| command::start_metrics_server(address, print::log);
+        let metrics_server = args.metrics_listen.map(serve_metrics).transpose()?;
+        if metrics_server.is_some() {
             options.on_fleet_removed =
                 Some(|namespace, name| Metrics::global().remove_fleet(namespace, name));
         }

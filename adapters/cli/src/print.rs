@@ -7,6 +7,7 @@ use std::{
     io::{self, Write},
     sync::atomic::{AtomicBool, Ordering::Relaxed},
 };
+use tracing::Level;
 
 /// The log target of diagnostics when they are written through the JSON log. Log collectors
 /// match on it, so it does not follow the name of this module.
@@ -72,5 +73,13 @@ pub fn info(message: &impl Display) {
         tracing::info!(target: TARGET, "{message}");
     } else {
         let _ = writeln!(io::stderr(), "{}", sanitize(message));
+    }
+}
+
+/// Prints a message of the library's driver.
+pub fn log(level: Level, message: &str) {
+    match level <= Level::WARN {
+        true => warning(&message),
+        false => info(&message),
     }
 }

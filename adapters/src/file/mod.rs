@@ -33,6 +33,8 @@ mod node;
     )
 )]
 pub(crate) mod running;
+#[doc(hidden)]
+pub mod stdio;
 // Old names.
 #[deprecated = "renamed to `FaultProfile`"]
 #[doc(hidden)]

@@ -13,13 +13,13 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// a policy, can end without an edit of the Fleet, so the controller handles them.
 pub(super) async fn check(cluster: &KubeCluster, spec: &Spec) -> Result<(), String> {
     let placement = PodContext {
-        fleet: spec.file.fleet.clone(),
+        fleet: spec.settings.file.fleet.clone(),
         group: GROUP.into(),
         owner: None,
         url: None,
         claim: None,
     };
-    let template = &spec.file.groups[GROUP].template;
+    let template = &spec.settings.file.groups[GROUP].template;
     let manifest = template.manifest(&placement, ExecutorId::new(1, ID_PART_MAX));
     let Ok(Ok(result)) = timeout(TIMEOUT, cluster.dry_run(manifest)).await else {
         return Ok(());

@@ -9,9 +9,14 @@ use super::{
     workers::{self, Workers},
 };
 use crate::{
-    Fleet, Handle, Running,
+    Handle,
+    driver::{
+        cluster::Backend,
+        reported::{Report, ReportedFleet},
+        settings::changed_immutable_keys,
+    },
     http::worker_api::Endpoint,
-    kube::{EventIntervals, KubeCluster, Reporter},
+    kube::KubeCluster,
     shell::Identity,
 };
 use evenkeel_core::input::Shutdown;
@@ -60,11 +65,10 @@ struct Runner {
 
 /// A running controller, and the spec that it has.
 struct Controller {
-    running: Running,
+    fleet: ReportedFleet,
     cluster: Arc<KubeCluster>,
     spec: Spec,
     workers: Workers,
-    reporter: Reporter,
     /// The latest generation of the spec, and why it was not applied, if it was not.
     generation: i64,
     error: Option<String>,
@@ -84,12 +88,12 @@ impl Runner {
         drop(fleet);
         match started {
             Ok(mut controller) => {
-                let handle = controller.running.handle.clone();
+                let handle = controller.fleet.handle().clone();
                 let _ = timeout(START_TIMEOUT, wait_until_synced(&handle)).await;
                 drop(starting);
                 self.supervise(&mut controller).await;
                 let _ = handle.shutdown(Shutdown::Leave);
-                let stopped = timeout(STOP_TIMEOUT, controller.running.finished()).await;
+                let stopped = timeout(STOP_TIMEOUT, controller.fleet.finished()).await;
                 if let Ok(Err(error)) = stopped {
                     tracing::error!("{error}");
                     sleep(RETRY_DELAY).await;
@@ -122,32 +126,30 @@ impl Runner {
         }
         // Tokens depend only on this key and the fleet's name, which is not unique.
         let key = format!("{}/{}", context.token_key, owner.uid);
-        let mut builder = Fleet::builder(name.as_str())
-            .config(spec.file.config.clone())
-            .templates(spec.file.templates())
-            .desired_groups(spec.file.desired_groups())
-            .owner(Some(owner.clone()))
-            .metrics_namespace(namespace)
-            .identity(lease_identity(&context.namespace));
-        if let Some(url) = &context.options.url {
-            let url = format!("{url}/fleets/{namespace}/{name}");
-            builder = builder.url(url).api_token(&key);
-        }
-        let running = builder.start(Arc::new(cluster));
-        let running = running.map_err(|error| error.to_string())?;
-        let handle = &running.handle;
+        let backend = Backend {
+            cluster: Arc::new(cluster),
+            kube: Some(direct.clone()),
+            owner: Some(owner),
+        };
+        let started = ReportedFleet::start(&spec.settings, backend, |builder| {
+            let builder = builder
+                .metrics_namespace(namespace)
+                .identity(lease_identity(&context.namespace));
+            match &context.options.url {
+                Some(url) => builder
+                    .url(format!("{url}/fleets/{namespace}/{name}"))
+                    .api_token(&key),
+                None => builder,
+            }
+        });
+        let started = started.map_err(|error| error.to_string())?;
+        let handle = started.handle();
         let endpoint = Endpoint::new(handle.clone(), &key);
         context.registry.insert(namespace, name, &endpoint);
         Ok(Controller {
             workers: Workers::new(handle.clone(), endpoint, &self.publisher.stored),
-            reporter: Reporter::start(
-                direct.clone(),
-                Some(owner),
-                handle,
-                EventIntervals::default(),
-            ),
             cluster: direct,
-            running,
+            fleet: started,
             spec,
             generation: fleet.generation(),
             error: None,
@@ -156,7 +158,7 @@ impl Runner {
 
     /// Serves a controller until its Fleet is gone, it has failed, or an edit needs a restart.
     async fn supervise(&mut self, controller: &mut Controller) {
-        let handle = controller.running.handle.clone();
+        let handle = controller.fleet.handle().clone();
         let (mut status, mut details) = (handle.status(), handle.details());
         let mut polls = interval(workers::INTERVAL);
         polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -170,12 +172,11 @@ impl Runner {
                         return;
                     }
                 }
-                event = controller.running.events.recv() => {
-                    let Some(event) = event else { return };
-                    controller.reporter.observe(&event);
-                    controller.workers.on_event(&event);
-                }
-                Some(warning) = controller.reporter.next_warning() => tracing::warn!("{warning}"),
+                report = controller.fleet.next() => match report {
+                    Some(Report::Event(event)) => controller.workers.on_event(&event),
+                    Some(Report::Warning(warning)) => tracing::warn!("{warning}"),
+                    None => return,
+                },
                 Ok(()) = status.changed(), if !is_stale => {}
                 Ok(()) = details.changed(), if !is_stale => {}
                 () = controller.workers.next_probe() => continue,
@@ -206,7 +207,7 @@ impl Runner {
         controller.workers.refresh(template).await;
         // This query is queued behind the latest edit, so the status reflects that edit.
         let observation = Observation {
-            fleet: controller.running.handle.fleet_status().await,
+            fleet: controller.fleet.handle().fleet_status().await,
             sources: controller.workers.sources.clone(),
             probe_error: controller.workers.probe_error(),
             template,
@@ -221,7 +222,7 @@ impl Runner {
 impl Controller {
     /// Returns the hash of the current template.
     fn template(&self) -> u64 {
-        self.spec.file.groups[GROUP].desired().template
+        self.spec.settings.file.groups[GROUP].desired().template
     }
 
     /// Applies an edit, or records why it is invalid. Returns `false` if the edit changes a setting
@@ -230,13 +231,13 @@ impl Controller {
         self.generation = fleet.generation();
         let mut spec = Spec::of(fleet);
         if let Ok(new) = &spec
-            && new.file.groups[GROUP].desired().template != self.template()
+            && new.settings.file.groups[GROUP].desired().template != self.template()
             && let Err(error) = dry_run::check(&self.cluster, new).await
         {
             spec = Err(error);
         }
-        if let Ok(Spec { file, .. }) = &spec
-            && file.config.clone().for_running(&self.spec.file.config) != file.config
+        if let Ok(new) = &spec
+            && !changed_immutable_keys(&self.spec.settings.keys, &new.settings.keys).is_empty()
         {
             return false;
         }
@@ -248,13 +249,15 @@ impl Controller {
     }
 
     fn reconfigure(&mut self, spec: Spec) -> Result<(), String> {
-        let (handle, file) = (&self.running.handle, &spec.file);
-        let group = file.spec(GROUP).ok_or("the spec has no group")?;
-        let group = group.target(file.groups[GROUP].desired().target);
-        let applied = handle.set_group(GROUP, group);
-        applied.map_err(|error| error.to_string())?;
-        let configured = handle.configure(file.config.clone());
-        configured.map_err(|error| error.to_string())?;
+        let handle = self.fleet.handle();
+        if let Some((_, error)) = self
+            .spec
+            .settings
+            .send_changes(handle, &spec.settings)
+            .pop()
+        {
+            return Err(error.to_string());
+        }
         self.spec = spec;
         Ok(())
     }

@@ -4,9 +4,12 @@
 //! owner or lease, even if the server stores fields that the schema does not have.
 
 use super::{probe::Probe, resource::FleetResource};
-use crate::file::{
-    self, FileError, FleetFile,
-    keys::{self, Key},
+use crate::{
+    driver::settings::Settings,
+    file::{
+        self, FileError,
+        keys::{self, Key},
+    },
 };
 use kube::ResourceExt;
 use serde_json::{Map, Value, json};
@@ -91,7 +94,7 @@ fn set(value: &mut Value, path: &[String], new: Value) {
 
 /// A validated spec.
 pub(super) struct Spec {
-    pub file: FleetFile,
+    pub settings: Settings,
     pub probe: Option<Probe>,
 }
 
@@ -130,8 +133,10 @@ impl Spec {
             }
         }
         let probe = Some(&spec["probe"]).filter(|probe| !probe.is_null());
+        let parsed = file::parse_with_keys(&file.to_string(), "", None);
+        let (file, keys) = parsed.map_err(|error| describe(&error))?;
         Ok(Self {
-            file: file::parse(&file.to_string(), "").map_err(|error| describe(&error))?,
+            settings: Settings::new(file, keys, |_| true),
             probe: probe.map(Probe::parse).transpose()?,
         })
     }
@@ -231,8 +236,8 @@ mod tests {
             let mut spec = json!({});
             let example = file::from_yaml(setting.key.example, "").expect("YAML");
             set(&mut spec, &setting.in_spec, example);
-            let config = parse(spec).expect(setting.key.path).file.config;
-            assert_ne!(config, plain.file.config, "{}", setting.key.path);
+            let config = parse(spec).expect(setting.key.path).settings.file.config;
+            assert_ne!(config, plain.settings.file.config, "{}", setting.key.path);
         }
     }
 
@@ -242,9 +247,10 @@ mod tests {
             "lease": "off", "config": {"lease": "off"}, "command": ["sh"], "simulation": {},
             "leaseFile": "/tmp/lease", "events": false, "strictFields": false, "podNamePrefix": "other",
             "claims": {"size": "1Gi"}, "pool": true});
-        let file = parse(spec).expect("valid").file;
-        let plain = parse(json!({})).expect("valid").file;
-        assert_eq!(format!("{file:?}"), format!("{plain:?}"));
+        let settings = parse(spec).expect("valid").settings;
+        let plain = parse(json!({})).expect("valid").settings;
+        assert_eq!(format!("{settings:?}"), format!("{plain:?}"));
+        let file = settings.file;
         assert_eq!((file.cluster, file.lease), (ClusterKind::Kube, true));
         assert!(file.namespace.is_none() && file.owner.is_none() && file.fault_profile().is_none());
     }

@@ -11,6 +11,7 @@ mod ending;
 mod growing;
 mod killed;
 mod least_rights;
+mod library;
 mod quiet;
 mod records;
 mod secured;
@@ -29,6 +30,7 @@ const CASES: &[(&str, Case)] = cases! {
     records: flight;
     secured: restricted_and_logged;
     least_rights: without_leases_and_events;
+    library: run_file_example;
     bad_config: bad_kubeconfigs, proxy_starts_late;
     concurrent: two_drivers;
 };

@@ -2,20 +2,8 @@
 //! ended.
 
 use crate::{client::local, messages, runtime::runtime};
-use evenkeel::{process::ProcessCluster, shell};
-use std::{
-    env, fs,
-    path::{Path, PathBuf},
-};
-
-/// Returns the default root for process state, which has one directory per fleet. `--state`
-/// overrides it.
-pub fn state_root() -> Option<PathBuf> {
-    let xdg_state_home = env::var_os("XDG_STATE_HOME").filter(|path| !path.is_empty());
-    let xdg_state_home = xdg_state_home.map(PathBuf::from);
-    let state_home = xdg_state_home.or_else(|| Some(env::home_dir()?.join(".local/state")))?;
-    Some(state_home.join("evenkeel"))
-}
+use evenkeel::{driver::command::state_root, process::ProcessCluster, shell};
+use std::{fs, path::Path};
 
 /// Describes the leftover executors of one fleet, or of all fleets, and how to terminate them.
 /// Returns `None` if there are none.

@@ -4,8 +4,8 @@
 use crate::{
     client::{api::Api, leftovers},
     exit::{CliError, Exit},
-    run::socket::{all_socket_dirs, is_listening},
 };
+use evenkeel::driver::command::{all_socket_dirs, is_listening};
 use evenkeel::status::FleetStatus;
 use std::{
     collections::BTreeSet,

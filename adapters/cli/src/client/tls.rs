@@ -1,14 +1,8 @@
-//! TLS for the control API's client: which CAs it trusts, and errors that explain the usual
-//! mistakes.
+//! TLS for the control API's client: which CAs it trusts, and the handshake.
 
 use crate::stdio;
-use rustls::{
-    CertificateError, ClientConfig, RootCertStore,
-    client::verify_server_cert_signed_by_trust_anchor,
-    crypto::ring,
-    pki_types::{CertificateDer, ServerName, UnixTime, pem::PemObject},
-    server::ParsedCertificate,
-};
+use evenkeel::driver::command::{CA_HINT, CustomCas, explain_tls_error};
+use rustls::{ClientConfig, crypto::ring, pki_types::ServerName};
 use rustls_platform_verifier::BuilderVerifierExt;
 use std::{env, error::Error, fmt, path::Path, sync::Arc};
 use tokio::net::TcpStream;
@@ -31,13 +25,6 @@ impl Error for TlsError {}
 #[derive(Clone, Default)]
 pub struct Trust(Option<CustomCas>);
 
-#[derive(Clone)]
-struct CustomCas {
-    /// The file or variable that contains them.
-    source: String,
-    roots: RootCertStore,
-}
-
 impl Trust {
     /// Trusts only the CAs in a PEM file.
     pub fn file(path: &Path) -> Result<Self, String> {
@@ -45,35 +32,8 @@ impl Trust {
     }
 
     /// Trusts only the CAs in `text`. Errors name `source`.
-    pub fn pem(text: &str, source: String) -> Result<Self, String> {
-        let mut roots = RootCertStore::empty();
-        let certificates: Result<Vec<_>, _> =
-            CertificateDer::pem_slice_iter(text.as_bytes()).collect();
-        roots.add_parsable_certificates(certificates.unwrap_or_default());
-        match roots.is_empty() {
-            true => Err(format!(
-                "{source}: expected one or more complete CA certificates in PEM format"
-            )),
-            false => Ok(Self(Some(CustomCas { source, roots }))),
-        }
-    }
-
-    /// Returns why a client with these custom CAs would reject the PEM `chain` of a server,
-    /// whatever its name.
-    pub fn rejection_of(&self, chain: &str) -> Option<String> {
-        let custom = self.0.as_ref()?;
-        let chain = Vec::from_iter(CertificateDer::pem_slice_iter(chain.as_bytes()).flatten());
-        let (leaf, intermediates) = chain.split_first()?;
-        let result = verify_server_cert_signed_by_trust_anchor(
-            &ParsedCertificate::try_from(leaf).ok()?,
-            &custom.roots,
-            intermediates,
-            UnixTime::now(),
-            ring::default_provider()
-                .signature_verification_algorithms
-                .all,
-        );
-        Some(explain(&result.err()?, "", Some(custom)))
+    fn pem(text: &str, source: String) -> Result<Self, String> {
+        CustomCas::from_pem(text, source).map(|custom| Self(Some(custom)))
     }
 
     /// Returns the custom CAs, or `None` for the system's.
@@ -89,8 +49,6 @@ impl Trust {
         Ok(trust.0)
     }
 }
-
-const CA_HINT: &str = "pass the server's CA with --ca-file or EVENKEEL_CA_FILE";
 
 fn client_config(custom: Option<&CustomCas>) -> Result<ClientConfig, rustls::Error> {
     let builder = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
@@ -120,54 +78,9 @@ pub async fn connect(
     let connecting = TlsConnector::from(Arc::new(config)).connect(name, stream);
     connecting.await.map_err(|error| {
         let cause = error.get_ref().and_then(|cause| cause.downcast_ref());
-        match cause.map(|cause| explain(cause, host, custom.as_ref())) {
+        match cause.map(|cause| explain_tls_error(cause, host, custom.as_ref())) {
             Some(reason) => TlsError(reason).into(),
             None => error.into(),
         }
     })
-}
-
-fn explain(error: &rustls::Error, host: &str, custom: Option<&CustomCas>) -> String {
-    let problem = match error {
-        rustls::Error::InvalidCertificate(problem) => problem,
-        rustls::Error::InvalidMessage(_) => {
-            return "the server does not use TLS; use http://, or start it with --tls-cert-file"
-                .to_owned();
-        }
-        other => return format!("the TLS handshake failed: {other}"),
-    };
-    match (problem, custom) {
-        // A CA that was replaced by one of the same name gives a bad signature.
-        (CertificateError::UnknownIssuer | CertificateError::BadSignature, Some(custom)) => {
-            let source = &custom.source;
-            format!("the server's certificate is not signed by a CA in {source}")
-        }
-        (CertificateError::UnknownIssuer, None) => {
-            format!("the server's certificate is signed by an unknown CA; {CA_HINT}")
-        }
-        (CertificateError::NotValidForNameContext { presented, .. }, _) => {
-            // Each name has the form `DnsName("pool")` or `IpAddress(10.0.0.1)`.
-            let names = presented.iter().map(|name| {
-                let value = name.split_once('(').map_or(&**name, |(_, value)| value);
-                value.trim_matches(['"', ')'])
-            });
-            let names = match Vec::from_iter(names).join(", ") {
-                names if names.is_empty() => "it has no subjectAltName".to_owned(),
-                names => format!("use one of its names in the URL: {names}"),
-            };
-            format!("the server's certificate is not valid for {host}; {names}")
-        }
-        (CertificateError::Expired | CertificateError::ExpiredContext { .. }, _) => {
-            "the server's certificate has expired".to_owned()
-        }
-        // rustls has no variant for this error.
-        (CertificateError::Other(other), _)
-            if format!("{other:?}").contains("CaUsedAsEndEntity") =>
-        {
-            "the server uses a CA certificate as its own; it needs one with \
-             basicConstraints=CA:FALSE"
-                .to_owned()
-        }
-        (problem, _) => format!("the server's certificate is invalid: {problem}"),
-    }
 }

@@ -2,6 +2,7 @@
 //! the exit of the parent process.
 
 use crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
+use evenkeel::driver::command::Stop;
 use std::{
     env,
     fs::{self, File},
@@ -25,15 +26,6 @@ const HANGUP_WINDOW: Duration = Duration::from_secs(3);
 /// The environment variable with which a parent process announces that it restarts this one. SIGINT
 /// and SIGTERM then end the process immediately, and the executors keep running.
 const SUPERVISED: &str = "EVENKEEL_SUPERVISED";
-
-/// The reason for a stop request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stop {
-    /// The user requested a shutdown. A second request exits immediately.
-    Requested,
-    /// The parent process, which was also the engine, has exited.
-    Orphaned,
-}
 
 /// Sends `Stop::Orphaned` when standard input closes.
 ///

@@ -1,17 +1,11 @@
 //! JSON output of a run: one object per line, each with a `type`. The last one is the summary.
 
 use super::{RunInfo, RunView};
-use crate::{
-    messages,
-    run::{
-        lifecycle,
-        running_fleet::Event,
-        tally::{Summary, seconds},
-    },
-};
+use crate::messages;
 use evenkeel::{
-    Handle,
+    Event, Handle,
     core::{Span, Status, input::Shutdown},
+    driver::command::{Summary, reason_in_json, seconds},
     json as to_json,
     status::ProblemView,
 };
@@ -115,7 +109,7 @@ impl<W: Write + Send> RunView for Json<W> {
     }
 
     fn stopping(&mut self, now: Span, policy: Option<Shutdown>, reason: &str) -> io::Result<()> {
-        let why = lifecycle::reason_in_json(reason);
+        let why = reason_in_json(reason);
         self.write_event("stopping", now, json!({"shutdown": policy, "why": why}))
     }
 
@@ -127,13 +121,13 @@ impl<W: Write + Send> RunView for Json<W> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::run::tally::Tally;
     use evenkeel::core::{
         ActionId, ExecutorId,
         input::{Failure, Outcome},
         output::{Action, Cause, Evidence, Notice},
         plan::Finding,
     };
+    use evenkeel::driver::command::Tally;
 
     #[test]
     fn every_line_has_a_type_and_summary_comes_last() {

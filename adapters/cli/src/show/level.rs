@@ -1,6 +1,6 @@
 //! Assigns a log level to each event of a run.
 
-use crate::run::running_fleet::Event;
+use evenkeel::Event;
 use evenkeel::core::output::{Cause, Notice};
 use tracing::Level;
 

@@ -1,13 +1,11 @@
 //! Plain-text output of a run, with one line per event.
 
 use super::{RunInfo, RunView, describe_shutdown, level};
-use crate::{
-    messages,
-    run::{running_fleet::Event, tally::Summary},
-};
+use crate::messages;
 use evenkeel::{
-    Handle,
+    Event, Handle,
     core::{ActionId, Span, Status, input::Shutdown},
+    driver::command::Summary,
 };
 use std::{
     collections::BTreeMap,
@@ -198,13 +196,13 @@ pub fn summary_lines(summary: &Summary) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::run::tally::Tally;
     use evenkeel::core::{
         ExecutorId, Time,
         input::{Failure, Outcome},
         output::{Action, Cause, Evidence, Notice},
         plan::{Class, GroupStatus, Unfilled, Unmet},
     };
+    use evenkeel::driver::command::Tally;
 
     fn status(running: u64, at_target: bool) -> Arc<Status> {
         let unmet = BTreeMap::from([(

@@ -5,13 +5,11 @@ use super::{
     lines::{listen_message, summary_lines},
     terminal::{Row, Screen, TextStyle},
 };
-use crate::{
-    messages,
-    run::{running_fleet::Event, tally::Summary},
-};
+use crate::messages;
 use evenkeel::{
-    Handle,
+    Event, Handle,
     core::{ActionId, Span, Status, input::Shutdown, output::Notice},
+    driver::command::Summary,
 };
 use std::{
     collections::{BTreeMap, VecDeque},

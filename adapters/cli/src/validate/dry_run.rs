@@ -5,14 +5,13 @@ use crate::{args::Format, exit::Exit, messages, print};
 use evenkeel::{
     core::{
         Controller, ExecutorId, Group, Input, Output, Span, Time,
-        input::{Checkpoint, DesiredChange, Failure, LeaseResult, Listing},
+        input::{Checkpoint, DesiredChange, LeaseResult, Listing},
         output::Why,
         plan::Unmet,
     },
+    driver::command::CurrentState,
     file::FleetFile,
-    meaning,
-    port::Lease,
-    shell,
+    meaning, shell,
 };
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,16 +41,6 @@ const HELD_BACK: [(Unmet, &str, &str); 4] = [
         "to be created, within the limits of max_executors, max_executor_hours and max_cost",
     ),
 ];
-
-/// The current state of the fleet in the cluster.
-pub struct CurrentState {
-    /// Human-readable description of the cluster.
-    pub location: String,
-    /// The fleet's executors.
-    pub listing: Listing,
-    /// The fleet's Lease if it exists, or the error from reading it.
-    pub lease: Result<Option<Lease>, Failure>,
-}
 
 /// The predicted changes to one group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]

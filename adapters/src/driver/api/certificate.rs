@@ -1,7 +1,7 @@
 //! `--tls-cert-file`, `--tls-key-file` and `--tls-ca-file`.
 
-use crate::{client::tls::Trust, run::polled::PolledFile};
-use evenkeel::http::{Certificate, CertificateError};
+use super::{polled::PolledFile, trust::CustomCas};
+use crate::http::{Certificate, CertificateError};
 
 /// Maximum size of the CA certificates that executors receive in an environment variable. Linux
 /// does not start a process with a variable over 128 KiB.
@@ -11,7 +11,7 @@ const END: &str = "-----END CERTIFICATE-----";
 
 /// Returns why executors that trust `ca` would reject the server's `chain`.
 pub fn rejection_by_executors(chain: &PolledFile, ca: &PolledFile) -> Option<String> {
-    let trust = Trust::pem(ca.text().ok()?, ca.name()).ok()?;
+    let trust = CustomCas::from_pem(ca.text().ok()?, ca.name()).ok()?;
     trust.rejection_of(chain.text().ok()?)
 }
 
@@ -32,7 +32,7 @@ pub fn parse_pair(chain: &PolledFile, key: &PolledFile) -> Result<Certificate, S
 /// Returns the certificates of a CA file without the rest of its text, which may be a private key.
 pub fn parse_ca(file: &PolledFile) -> Result<String, String> {
     let text = file.text()?;
-    Trust::pem(text, file.name())?;
+    CustomCas::from_pem(text, file.name())?;
     let mut certificates = String::new();
     for section in text.split(BEGIN).skip(1) {
         if let Some((body, _)) = section.split_once(END) {

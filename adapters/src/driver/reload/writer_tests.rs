@@ -2,11 +2,11 @@
 //! written file must never terminate an executor that the complete file keeps.
 
 use super::tests::start_from;
-use crate::reload::{
-    version::{Source, Version},
-    watch::Poller,
+use crate::driver::{
+    definition::{Definition, Source},
+    reload::watch::Poller,
 };
-use evenkeel::{
+use crate::{
     Event,
     core::{Group, output::Notice},
 };
@@ -170,7 +170,7 @@ async fn run_seed(seed: u64) {
     let start = Instant::now();
     let mut poller = Poller::new(
         Source::new(&file, None),
-        Version::from_text(&old),
+        Definition::from_text(&old),
         start.into_std(),
     );
     let phase = rng.below(1000);

@@ -2,6 +2,10 @@
 //! directory. A second run of the same fleet name gets `demo.2.sock`. A deleted socket is
 //! recreated.
 
+use crate::{
+    Handle,
+    http::{Options, Server},
+};
 use rustix::process::geteuid;
 use socket2::{Domain, SockAddr, Type};
 use std::{
@@ -151,14 +155,6 @@ pub struct ControlSocket {
     error_reported: bool,
 }
 
-/// The result of recreating the socket.
-pub struct Rebound {
-    /// The new listener, or `None` if no socket could be bound.
-    pub listener: Option<tokio::net::UnixListener>,
-    /// A message for the user, if any.
-    pub message: Option<String>,
-}
-
 impl ControlSocket {
     /// Opens the control socket of a fleet. Also returns the error if it could not be bound yet.
     /// Must be called within a Tokio runtime.
@@ -176,49 +172,55 @@ impl ControlSocket {
         (control, reason)
     }
 
-    /// Takes the listener of the current socket. Later calls return `None`.
-    pub fn take_listener(&mut self) -> Option<tokio::net::UnixListener> {
+    /// Serves the control API on the current socket instead of the previous one, unless it is
+    /// already being served. Starts a server if there is none.
+    pub fn serve(&mut self, server: &mut Option<Server>, handle: &Handle) {
+        let Some(listener) = self.take_listener() else {
+            return;
+        };
+        match server {
+            Some(server) => server.replace_local(listener),
+            None => {
+                *server = Some(Server::start_local(
+                    listener,
+                    handle.clone(),
+                    Options::default(),
+                ))
+            }
+        }
+    }
+
+    fn take_listener(&mut self) -> Option<tokio::net::UnixListener> {
         let listener = self.socket.as_mut()?.listener.take()?;
         tokio::net::UnixListener::from_std(listener).ok()
     }
 
-    /// Waits until the socket is missing or too old, then recreates it. Cancellation-safe.
-    pub async fn next_rebind(&mut self) -> Rebound {
+    /// Waits until the socket is missing or too old, then recreates it. Returns a message for the
+    /// user, if there is one. Call [`serve`](Self::serve) afterwards. Cancellation-safe.
+    pub async fn next_rebind(&mut self) -> Option<String> {
         loop {
             self.checks.tick().await;
-            if let Some(rebound) = self.check() {
-                return rebound;
+            let previous = self.socket.as_ref();
+            let is_present = previous.is_some_and(Socket::is_present);
+            if is_present && previous.is_some_and(|socket| socket.created.elapsed() < MAX_AGE) {
+                continue;
             }
-        }
-    }
-
-    fn check(&mut self) -> Option<Rebound> {
-        let previous = self.socket.as_ref();
-        let is_present = previous.is_some_and(Socket::is_present);
-        if is_present && previous.is_some_and(|socket| socket.created.elapsed() < MAX_AGE) {
-            return None;
-        }
-        match Socket::bind(&self.fleet, previous) {
-            Ok(socket) => {
-                let path = socket.path.display().to_string();
-                self.socket = Some(socket);
-                self.error_reported = false;
-                Some(Rebound {
-                    listener: self.take_listener(),
-                    message: (!is_present).then(|| {
+            match Socket::bind(&self.fleet, previous) {
+                Ok(socket) => {
+                    let path = socket.path.display().to_string();
+                    self.socket = Some(socket);
+                    self.error_reported = false;
+                    return (!is_present).then(|| {
                         format!("the control socket was deleted and has been recreated: {path}")
-                    }),
-                })
-            }
-            Err(_) if self.error_reported => None,
-            Err(reason) => {
-                self.error_reported = true;
-                let message =
-                    format!("local commands can no longer find this fleet by name: {reason}");
-                Some(Rebound {
-                    listener: None,
-                    message: Some(message),
-                })
+                    });
+                }
+                Err(_) if self.error_reported => {}
+                Err(reason) => {
+                    self.error_reported = true;
+                    return Some(format!(
+                        "local commands can no longer find this fleet by name: {reason}"
+                    ));
+                }
             }
         }
     }

@@ -1,23 +1,23 @@
-//! The main loop of a run: it displays updates, decides when to shut down, and computes the exit
-//! status.
+//! The main loop of a run: it displays updates, decides when to shut down, and determines the
+//! outcome.
 
-use crate::{
-    exit::Exit,
-    messages, print,
-    reload::Edit,
-    run::{
-        running_fleet::{Event, FleetControl, SyncState, Update},
-        stop::Stop,
-        tally::Tally,
-    },
-    show::{RunInfo, RunView},
+use super::{
+    Edit, Log,
+    tally::Tally,
+    updates::{FleetControl, SyncState, Update},
+    view::{RunInfo, RunView},
 };
-use evenkeel::core::{ExecutorId, Span, Status, input::Shutdown, output::Notice};
+use crate::{
+    Event,
+    core::{ExecutorId, Span, Status, input::Shutdown, output::Notice},
+    messages,
+};
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 use tokio::{
     sync::mpsc::UnboundedReceiver,
     time::{Instant, MissedTickBehavior, interval, sleep_until},
 };
+use tracing::Level;
 
 /// Interval between ticks of the view.
 const TICK: Duration = Duration::from_millis(100);
@@ -27,6 +27,26 @@ const SLOW_SHUTDOWN: Duration = Duration::from_secs(2);
 /// How long to try to shut down if this run held the lease but has never managed to list the
 /// executors. Allows for several attempts.
 const UNLISTED_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// The reason for a stop request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stop {
+    /// The user requested a shutdown. A second request exits immediately.
+    Requested,
+    /// The parent process, which was also the engine, has exited.
+    Orphaned,
+}
+
+/// How a run has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Exit {
+    /// The fleet was shut down.
+    Success,
+    /// The fleet halted, failed or did not reach its target in time.
+    Failed,
+    /// A second stop request aborted the shutdown.
+    Interrupted,
+}
 
 /// The options of a run.
 #[derive(Clone, Debug)]
@@ -45,6 +65,8 @@ pub struct RunOptions {
     pub act_as_engine: bool,
     /// Whether the fleet keeps running when the reader of its output is gone.
     pub is_service: bool,
+    /// Receives the warning that the view has failed.
+    pub log: Log,
 }
 
 /// The reasons for a shutdown, as shown to the user.
@@ -84,7 +106,7 @@ struct Run<'a> {
     output_failed: bool,
     tally: Tally,
     started: Instant,
-    /// Whether this command registers executors and confirms drains itself, because there is no
+    /// Whether this run registers executors and confirms drains itself, because there is no
     /// engine or the parent process has exited.
     acts_as_engine: bool,
     /// Number of further stop requests to ignore. An exiting parent may also close the terminal,
@@ -219,9 +241,10 @@ impl Run<'_> {
         if error.kind() == io::ErrorKind::BrokenPipe && !self.options.is_service {
             return self.begin_shutdown(STOPPED);
         }
-        print::warning(&format!(
-            "cannot write output ({error}); the fleet keeps running"
-        ));
+        (self.options.log)(
+            Level::WARN,
+            &format!("cannot write output ({error}); the fleet keeps running"),
+        );
     }
 
     fn on_event(&mut self, event: &Event) {
@@ -359,13 +382,13 @@ impl Run<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::run::tally::Summary;
-    use async_trait::async_trait;
-    use evenkeel::core::{
+    use crate::core::{
         ExecutorId,
         output::{Cause, Evidence},
         plan::{Class, GroupStatus, Unfilled, Unmet},
     };
+    use crate::driver::tally::Summary;
+    use async_trait::async_trait;
     use std::{
         collections::{BTreeMap, VecDeque},
         sync::Mutex,
@@ -540,6 +563,7 @@ mod tests {
             shutdown_timeout: Span::seconds(600),
             act_as_engine: false,
             is_service: false,
+            log: |_, _| {},
         }
     }
 
@@ -753,7 +777,7 @@ mod tests {
                 run_for: Some(Span::seconds(1)),
                 ..default_options()
             };
-            let mut warning = evenkeel::shell::Warning::from("no answer".to_owned());
+            let mut warning = crate::shell::Warning::from("no answer".to_owned());
             #[allow(deprecated, reason = "only the library can construct a diagnostic")]
             {
                 warning.of = Some("keeping the lease");
@@ -860,8 +884,8 @@ mod tests {
         };
         let drain = Notice::Drain {
             executor,
-            why: evenkeel::core::output::Why::Live4,
-            deadline: evenkeel::core::Time(0),
+            why: crate::core::output::Why::Live4,
+            deadline: crate::core::Time(0),
         };
         let lost = Notice::Lost {
             executor,

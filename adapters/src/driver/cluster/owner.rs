@@ -1,10 +1,9 @@
 //! Determines the owner of the executors of a fleet file (LIVE-3).
 
-use evenkeel::{
+use crate::{
     api::owner::Owner,
     core::input::Shutdown,
     file::{ClusterKind, FleetFile},
-    kube::driver_pod,
 };
 
 /// Returns the object with which the executors are garbage-collected.
@@ -13,7 +12,11 @@ use evenkeel::{
 /// Fails if the file has `shutdown: leave` but the default owner would cause the executors to be
 /// deleted.
 pub fn owner(file: &FleetFile) -> Result<Owner, String> {
-    match (&file.owner, driver_pod()) {
+    #[cfg(feature = "kube")]
+    let pod = crate::kube::driver_pod();
+    #[cfg(not(feature = "kube"))]
+    let pod = None::<()>;
+    match (&file.owner, pod) {
         _ if file.cluster != ClusterKind::Kube => Ok(Owner::None),
         (Some(owner), _) => Ok(owner.clone()),
         (None, None) => Ok(Owner::None),

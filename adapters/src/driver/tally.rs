@@ -1,7 +1,7 @@
 //! Collects the statistics for the summary of a run.
 
-use crate::run::running_fleet::Event;
-use evenkeel::core::{
+use crate::Event;
+use crate::core::{
     ActionId, Span, Status,
     input::Outcome,
     observed::Conditions,
@@ -134,7 +134,7 @@ pub struct Summary {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use evenkeel::core::{
+    use crate::core::{
         ExecutorId,
         input::Failure,
         output::{Cause, Evidence},

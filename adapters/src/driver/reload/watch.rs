@@ -1,9 +1,9 @@
 //! Polls the fleet file while the fleet runs. Editors, scripts and deployment tools replace files
 //! in many ways, some of them slowly.
 
-use crate::reload::{
-    version::{Source, Version},
-    work_dirs::WorkDirs,
+use crate::driver::{
+    definition::{Definition, Source},
+    reload::work_dirs::WorkDirs,
 };
 use std::{
     sync::{
@@ -29,7 +29,7 @@ pub enum Observation {
 #[derive(Clone, Debug)]
 pub struct FileSnapshot {
     /// The parsed file, or the error from reading or parsing it.
-    pub version: Result<Arc<Version>, String>,
+    pub version: Result<Arc<Definition>, String>,
     /// Number of times that the file has changed so far.
     pub change: u64,
     /// How long the file has been unchanged.
@@ -48,7 +48,7 @@ pub struct Poller {
 
 impl Poller {
     /// Creates a poller for a file whose initial content was `first`.
-    pub fn new(source: Source, first: Version, now: Instant) -> Self {
+    pub fn new(source: Source, first: Definition, now: Instant) -> Self {
         let text = match source.reread() {
             // Compare with the initial text, so that the next poll detects an edit made since then.
             // A pipe cannot be read again, and that error must not count as a change.

@@ -1,23 +1,20 @@
 //! The interface between the run loop and a running fleet. It merges all event sources into one
 //! stream of updates.
 
+use super::{
+    Edit,
+    api::{access::AccessFiles, socket::ControlSocket},
+    reload::{Reloader, watch::Observation},
+    reported::{Report, ReportedFleet},
+};
 use crate::{
-    reload::{
-        watch::Observation,
-        {Edit, Reloader},
-    },
-    run::{access::AccessFiles, socket::ControlSocket},
+    Event, Handle,
+    core::{ExecutorId, Status, input::Shutdown},
+    http::Server,
 };
 use async_trait::async_trait;
-pub use evenkeel::Event;
-use evenkeel::{
-    Running,
-    core::{ExecutorId, Status, input::Shutdown},
-    http::{Options, Server},
-    kube::Reporter,
-};
 use std::{collections::BTreeMap, sync::Arc};
-use tokio::{net::UnixListener, sync::watch};
+use tokio::sync::watch;
 
 /// An update from a running fleet.
 #[derive(Clone, Debug)]
@@ -75,17 +72,15 @@ pub trait FleetControl: Send {
     fn calls(&self) -> BTreeMap<&'static str, u64>;
 }
 
-/// A fleet run by the library, together with the services around it.
+/// A running fleet, together with the services around it.
 pub struct RunningFleet {
-    running: Running,
+    fleet: ReportedFleet,
     /// The control API server, which forwards events to its clients.
     server: Option<Server>,
     /// The files with the control API's users and certificate.
     access: Option<AccessFiles>,
     /// The Unix socket through which local commands reach the fleet.
-    socket: ControlSocket,
-    /// Reports the fleet's problems as Kubernetes Events.
-    reporter: Option<Reporter>,
+    socket: Option<ControlSocket>,
     reloader: Reloader,
     status: watch::Receiver<Arc<Status>>,
     /// Whether the event channel and the status channel, in that order, are still open.
@@ -95,39 +90,33 @@ pub struct RunningFleet {
 impl RunningFleet {
     /// Wraps a fleet that has just started, and serves its control API on the local socket.
     pub fn new(
-        running: Running,
-        server: Option<Server>,
+        fleet: ReportedFleet,
+        mut server: Option<Server>,
         access: Option<AccessFiles>,
-        mut socket: ControlSocket,
-        reporter: Option<Reporter>,
+        mut socket: Option<ControlSocket>,
         reloader: Reloader,
     ) -> Self {
-        let listener = socket.take_listener();
-        let mut fleet = Self {
+        if let Some(socket) = &mut socket {
+            socket.serve(&mut server, fleet.handle());
+        }
+        Self {
             server,
             access,
             socket,
-            reporter,
             reloader,
-            status: running.handle.status(),
-            running,
+            status: fleet.handle().status(),
+            fleet,
             open: (true, true),
-        };
-        if let Some(listener) = listener {
-            fleet.serve(listener);
         }
-        fleet
     }
 
-    /// Serves the control API on `listener`, replacing the previous local socket.
-    fn serve(&mut self, listener: UnixListener) {
-        match &mut self.server {
-            Some(server) => server.replace_local(listener),
-            None => {
-                let (handle, options) = (self.running.handle.clone(), Options::default());
-                self.server = Some(Server::start_local(listener, handle, options));
-            }
-        }
+    pub fn handle(&self) -> &Handle {
+        self.fleet.handle()
+    }
+
+    /// Returns the reloader, and the handle that it applies edits to.
+    pub fn reloader(&mut self) -> (&mut Reloader, &Handle) {
+        (&mut self.reloader, self.fleet.handle())
     }
 
     fn publish(&self, event: Event) -> Update {
@@ -152,21 +141,14 @@ impl FleetControl for RunningFleet {
             tokio::select! {
                 // Deliver events before the status that they caused, and both before `Finished`.
                 biased;
-                event = self.running.events.recv(), if self.open.0 => match event {
-                    Some(event) => {
-                        if let Some(reporter) = &self.reporter {
-                            reporter.observe(&event);
-                        }
-                        return self.publish(event);
-                    }
+                report = self.fleet.next(), if self.open.0 => match report {
+                    Some(Report::Event(event)) => return self.publish(event),
+                    Some(Report::Warning(reason)) => return self.publish(Event::Trouble(reason.into())),
                     None => self.open.0 = false,
                 },
-                Some(reason) = async { self.reporter.as_mut()?.next_warning().await } => {
-                    return self.publish(Event::Trouble(reason.into()));
-                }
                 Some(observation) = self.reloader.next() => match observation {
                     Observation::File(snapshot) => {
-                        return Update::Edited(self.reloader.on_poll(&self.running.handle, snapshot));
+                        return Update::Edited(self.reloader.on_poll(self.fleet.handle(), snapshot));
                     }
                     Observation::WorkDir(message) => return Update::Note(message),
                 },
@@ -181,11 +163,11 @@ impl FleetControl for RunningFleet {
                         None => {}
                     }
                 }
-                rebound = self.socket.next_rebind() => {
-                    if let Some(listener) = rebound.listener {
-                        self.serve(listener);
+                Some(message) = async { Some(self.socket.as_mut()?.next_rebind().await) } => {
+                    if let Some(socket) = &mut self.socket {
+                        socket.serve(&mut self.server, self.fleet.handle());
                     }
-                    if let Some(message) = rebound.message {
+                    if let Some(message) = message {
                         return Update::Note(message);
                     }
                 }
@@ -195,7 +177,7 @@ impl FleetControl for RunningFleet {
                 },
             }
         }
-        let result = self.running.finished().await;
+        let result = self.fleet.finished().await;
         Update::Finished(result.map_err(|error| error.to_string()))
     }
 
@@ -203,19 +185,19 @@ impl FleetControl for RunningFleet {
     // reports.
 
     fn shutdown(&self, policy: Shutdown) {
-        let _ = self.running.handle.shutdown(policy);
+        let _ = self.handle().shutdown(policy);
     }
 
     fn requested_shutdown(&self) -> Option<Shutdown> {
-        self.running.handle.requested_shutdown()
+        self.handle().requested_shutdown()
     }
 
     fn has_idled_out(&self) -> bool {
-        self.running.handle.has_idled_out()
+        self.handle().has_idled_out()
     }
 
     async fn sync_state(&self) -> SyncState {
-        match self.running.handle.snapshot().await {
+        match self.handle().snapshot().await {
             Ok(snapshot) if snapshot.incarnation() == 0 => SyncState::NeverLed,
             Ok(snapshot) if snapshot.listed_to().is_none() => SyncState::NotListed,
             _ => SyncState::Synced,
@@ -223,14 +205,14 @@ impl FleetControl for RunningFleet {
     }
 
     fn registered(&self, executor: ExecutorId) {
-        let _ = self.running.handle.registered(executor);
+        let _ = self.handle().registered(executor);
     }
 
     fn drained(&self, executor: ExecutorId) {
-        let _ = self.running.handle.drained(executor);
+        let _ = self.handle().drained(executor);
     }
 
     fn calls(&self) -> BTreeMap<&'static str, u64> {
-        self.running.handle.calls()
+        self.handle().calls()
     }
 }

@@ -3,8 +3,7 @@
 //! directory is replaced.
 
 use std::{
-    env, fs,
-    os::unix::fs::MetadataExt,
+    env,
     path::{Path, PathBuf},
 };
 
@@ -12,14 +11,22 @@ use std::{
 pub fn logical_cwd() -> PathBuf {
     // `$PWD` preserves symlinks, but it may be stale if it was inherited from another program.
     let pwd = env::var_os("PWD").map(PathBuf::from);
-    let pwd = pwd.filter(|path| path.is_absolute() && dir_id(path) == dir_id(Path::new(".")));
+    let cwd = dir_id(Path::new("."));
+    let pwd = pwd.filter(|path| cfg!(unix) && path.is_absolute() && dir_id(path) == cwd);
     pwd.or_else(|| env::current_dir().ok()).unwrap_or_default()
 }
 
 /// Returns the device and inode numbers that identify a directory.
+#[cfg(unix)]
 fn dir_id(dir: &Path) -> Option<(u64, u64)> {
-    let dir = fs::metadata(dir).ok()?;
+    use std::os::unix::fs::MetadataExt;
+    let dir = dir.metadata().ok()?;
     Some((dir.dev(), dir.ino()))
+}
+
+#[cfg(not(unix))]
+fn dir_id(_: &Path) -> Option<(u64, u64)> {
+    None
 }
 
 /// The directories that are watched for replacement.

@@ -1,23 +1,22 @@
 //! One version of a fleet file, and the differences between two versions.
 
-use crate::{reload::work_dirs, stdio};
-use evenkeel::{
+use super::{Error, reload::work_dirs, settings::Settings};
+use crate::{
     core::Group,
-    file::{self, ClusterKind, FileError, FleetFile, FleetKeys},
-    shell::GroupSpec,
+    file::{self, ClusterKind, FileError, FleetFile, stdio},
 };
 use serde_json::{Map, Value};
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeSet,
     fmt, fs,
     path::{Path, PathBuf},
 };
 
 /// The location of a fleet file, for reading it again later.
 #[derive(Clone, Debug)]
-pub struct Source {
+pub(super) struct Source {
     /// The path as the user gave it, for messages.
-    name: String,
+    pub name: String,
     /// The absolute path. Symlinks are left unresolved, because they may point elsewhere later.
     pub path: PathBuf,
     /// Whether the text comes from standard input. `path` is then only used to resolve relative
@@ -46,11 +45,16 @@ impl Source {
         }
     }
 
+    /// Returns whether the file's `cluster` key is overridden.
+    pub fn overrides_cluster(&self) -> bool {
+        self.cluster.is_some()
+    }
+
     /// Reads and parses the file.
     ///
     /// # Errors
     /// Fails if the file is unreadable or invalid.
-    pub fn read(&self) -> Result<Version, String> {
+    pub fn read(&self) -> Result<Definition, String> {
         if self.is_stdin {
             return self.parse(stdio::read_text(Path::new("-"))?);
         }
@@ -77,7 +81,7 @@ impl Source {
     ///
     /// # Errors
     /// Fails if the text is not a valid fleet file.
-    pub fn parse(&self, text: String) -> Result<Version, String> {
+    pub fn parse(&self, text: String) -> Result<Definition, String> {
         let path = self.path.display().to_string();
         let read = file::parse_with_keys(&text, &path, self.cluster);
         let (mut file, keys) = read.map_err(|error| self.with_name(error).to_string())?;
@@ -86,11 +90,15 @@ impl Source {
             .drain(..)
             .map(|warning| self.with_name(warning));
         file.warnings = warnings.collect();
-        let raw = file::from_yaml(&text, "").unwrap_or_default();
-        Ok(Version {
+        let raw: Map<String, Value> = file::from_yaml(&text, "").unwrap_or_default();
+        let has_target = |group: &str| {
+            let group = raw.get("groups").and_then(|groups| groups.get(group));
+            group.is_some_and(|keys| keys.get("target").is_some())
+        };
+        Ok(Definition {
+            settings: Settings::new(file, keys, has_target),
+            source: self.clone(),
             text,
-            file,
-            keys,
             raw,
         })
     }
@@ -103,58 +111,59 @@ impl Source {
     }
 }
 
-/// The content of the fleet file at one point in time.
+/// The content of a fleet file at one point in time. Unlike a [`FleetFile`], it has all keys that a
+/// [`Driver`](super::Driver) needs, and can be compared with another version.
 #[derive(Clone, Debug)]
-pub struct Version {
+pub struct Definition {
+    pub(super) source: Source,
     /// The text as it was read.
-    pub text: String,
-    /// The parsed and validated file.
-    pub file: FleetFile,
-    /// The typed values of the keys, before they are converted to `file`.
-    pub keys: FleetKeys,
+    pub(super) text: String,
+    pub(super) settings: Settings,
     /// The untyped YAML, which contains only the keys that are written in the file.
     raw: Map<String, Value>,
 }
 
-impl Version {
-    /// Returns whether the file sets a target for the group.
-    pub fn has_target(&self, group: &str) -> bool {
-        let group = self.raw.get("groups").and_then(|groups| groups.get(group));
-        group.is_some_and(|keys| keys.get("target").is_some())
+impl Definition {
+    /// Reads the fleet file at `path`, or from standard input if `path` is `-`.
+    ///
+    /// # Errors
+    /// Fails if the file is unreadable or invalid.
+    pub fn read(path: impl AsRef<Path>) -> Result<Self, Error> {
+        Self::read_for(path.as_ref(), None)
     }
 
-    /// Returns the target that the file sets for the group, if any.
-    pub fn target(&self, group: &str) -> Option<u64> {
-        let target = self.file.groups.get(group)?.desired().target;
-        self.has_target(group).then_some(target)
+    /// Like [`read`](Self::read), but `cluster` overrides the file's `cluster` key.
+    #[doc(hidden)]
+    pub fn read_for(path: &Path, cluster: Option<ClusterKind>) -> Result<Self, Error> {
+        Source::new(path, cluster).read().map_err(Error::Invalid)
     }
 
-    /// Returns the spec of a group. If the file sets no target, the spec leaves the current one
-    /// unchanged.
-    pub fn spec(&self, group: &str) -> Option<GroupSpec> {
-        let (spec, desired) = (
-            self.file.spec(group)?,
-            self.file.groups.get(group)?.desired(),
-        );
-        Some(match self.has_target(group) {
-            true => spec.target(desired.target),
-            false => spec,
-        })
+    /// Parses `text` as the content of the file at `path`. The path appears in messages, and a
+    /// relative `working_dir` is resolved against it.
+    ///
+    /// # Errors
+    /// Fails if `text` is not a valid fleet file.
+    pub fn parse(text: &str, path: impl AsRef<Path>) -> Result<Self, Error> {
+        let source = Source::new(path.as_ref(), None);
+        source.parse(text.to_owned()).map_err(Error::Invalid)
+    }
+
+    /// Returns the validated file, including its [warnings](FleetFile::warnings).
+    #[must_use]
+    pub fn file(&self) -> &FleetFile {
+        &self.settings.file
     }
 
     /// Returns the keys that differ: top-level keys, keys of `config`, and keys of each group.
-    pub fn changes_to(&self, after: &Self) -> Vec<Change> {
+    pub(super) fn changes_to(&self, after: &Self) -> Vec<Change> {
         let mut found = Vec::new();
         compare(&self.raw, &after.raw, "", &mut found);
         found
     }
 
     /// Replaces the definition of a group with the one from another version.
-    pub fn restore_group(&mut self, group: &Group, other: &Self) {
-        let (file, before) = (&mut self.file, &other.file);
-        set_or_remove(&mut file.groups, group, before.groups.get(group));
-        let group_config = before.config.groups.get(group);
-        set_or_remove(&mut file.config.groups, group, group_config);
+    pub(super) fn restore_group(&mut self, group: &Group, other: &Self) {
+        self.settings.restore_group(group, &other.settings);
         let raw = other
             .raw
             .get("groups")
@@ -168,16 +177,9 @@ impl Version {
     }
 }
 
-fn set_or_remove<T: Clone>(groups: &mut BTreeMap<Group, T>, group: &Group, value: Option<&T>) {
-    match value {
-        Some(value) => groups.insert(group.clone(), value.clone()),
-        None => groups.remove(group),
-    };
-}
-
 /// A key whose value differs.
 #[derive(Clone, Debug)]
-pub struct Change {
+pub(super) struct Change {
     /// The dotted path of the key.
     pub path: String,
     /// Whether the key was removed.
@@ -232,11 +234,10 @@ fn compare(
 }
 
 #[cfg(test)]
-impl Version {
+impl Definition {
     /// Parses a version from the text of a fleet file.
-    pub fn from_text(text: &str) -> Self {
-        let source = Source::new(Path::new("fleet.yaml"), None);
-        source.parse(text.to_owned()).expect("valid file")
+    pub(super) fn from_text(text: &str) -> Self {
+        Self::parse(text, "fleet.yaml").expect("valid file")
     }
 }
 
@@ -260,7 +261,7 @@ mod tests {
             "groups.x-b.image",
             "shutdown",
         ];
-        let [before, after] = [before, after].map(Version::from_text);
+        let [before, after] = [before, after].map(Definition::from_text);
         let found = before.changes_to(&after);
         let found: Vec<_> = found.iter().map(ToString::to_string).collect();
         assert_eq!(found, expected);

@@ -25,13 +25,13 @@ struct Family {
 }
 
 impl Metrics {
-    /// Returns the process's registry. The first call installs it as the global recorder.
+    /// Returns the process's registry. The first call installs it as the global recorder. If the
+    /// program has installed its own, the registry stays empty.
     pub fn global() -> &'static Self {
         static GLOBAL: OnceLock<Metrics> = OnceLock::new();
         GLOBAL.get_or_init(|| {
             let metrics = Self::default();
-            let installed = metrics::set_global_recorder(metrics.clone());
-            assert!(installed.is_ok(), "nothing else installs a recorder");
+            let _ = metrics::set_global_recorder(metrics.clone());
             metrics
         })
     }

@@ -1,21 +1,16 @@
 //! Applies edits of the files that configure access to the control API: the users, the certificate
 //! and the executors' CA. An invalid file shows as a problem in the fleet's status until it is fixed.
 
+use super::{certificate, polled::PolledFile, token::read_secret, users};
 use crate::{
-    args::RunArgs,
-    client::token::read_secret,
-    exit::CliError,
-    print,
-    run::{certificate, polled::PolledFile, users},
-    stdio,
-};
-use evenkeel::{
     core::Name,
+    driver::Options,
+    file::stdio,
     http::{Certificate, Server},
 };
 use std::{
     collections::{BTreeSet, VecDeque},
-    path::{Path, PathBuf},
+    path::PathBuf,
     time::Duration,
 };
 use tokio::{
@@ -51,27 +46,28 @@ pub struct AccessFiles {
 }
 
 impl AccessFiles {
-    /// Reads the files that `args` names. Also returns the initial certificate, if there is one.
+    /// Reads the files that `options` names. Also returns the initial certificate, if there is one.
     pub fn read(
-        args: &RunArgs,
+        options: &Options,
         api_token: Option<&str>,
         is_kube: bool,
-    ) -> Result<(Self, Option<Certificate>), CliError> {
-        let read_text = |path: &Path| Ok(stdio::read_text(path)?);
+    ) -> Result<(Self, Option<Certificate>), String> {
         let open = |path: &Option<PathBuf>| {
-            let file = path.as_ref().map(|path| PolledFile::open(path, read_text));
+            let file = path
+                .as_ref()
+                .map(|path| PolledFile::open(path, stdio::read_text));
             file.transpose()
         };
-        let users = args.users_file.as_ref();
-        let users = users.map(|path| PolledFile::open(path, read_secret));
+        let users = options.users_file.as_ref();
+        let users = users.map(|path| PolledFile::open(path, |path| read_secret(path, options.log)));
         let context = users::Context {
             api_token: api_token.unwrap_or_default().to_owned(),
             is_kube,
         };
-        let pair = open(&args.tls_cert_file)?.zip(open(&args.tls_key_file)?);
+        let pair = open(&options.tls_cert_file)?.zip(open(&options.tls_key_file)?);
         let certificate = pair.as_ref();
         let certificate = certificate.map(|(chain, key)| certificate::parse_pair(chain, key));
-        let ca = open(&args.tls_ca_file)?
+        let ca = open(&options.tls_ca_file)?
             .map(|file| certificate::parse_ca(&file).map(|text| (file, watch::Sender::new(text))));
         let mut polls = interval(POLL_INTERVAL);
         polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -88,7 +84,7 @@ impl AccessFiles {
         if let (Some((chain, _)), Some((ca, _))) = (&files.pair, &files.ca)
             && let Some(reason) = certificate::rejection_by_executors(chain, ca)
         {
-            print::warning(&format!("executors will reject the control API: {reason}"));
+            options.warn(&format!("executors will reject the control API: {reason}"));
         }
         Ok((files, certificate))
     }

@@ -1,36 +1,38 @@
-//! `--listen` and `--metrics-listen`: serve the control API and the metrics of a run over TCP.
+//! Serves the control API and the metrics of a driver.
 
+pub mod access;
+pub mod bind;
+mod certificate;
+mod polled;
+#[cfg_attr(not(unix), path = "no_socket.rs")]
+pub mod socket;
+pub mod token;
+pub mod trust;
+mod users;
+
+use self::{access::AccessFiles, token::read_token};
+use super::{Log, Options, metrics::Metrics};
 use crate::{
-    args::RunArgs,
-    client::token::read_token,
-    exit::CliError,
-    print,
-    run::{access::AccessFiles, bind, metrics::Metrics},
-};
-use evenkeel::{
-    Handle,
+    FleetBuilder, Handle,
     core::input::Shutdown,
     file::{ClusterKind, FleetFile},
-    http::{Certificate, Options, Server, serve_metrics},
-    kube::KubeCluster,
+    http::{self, Certificate, Server, TokenReviewer, serve_metrics},
 };
-use http::Uri;
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use axum::http::Uri;
+use futures::FutureExt;
 use std::{
     net::{Ipv4Addr, SocketAddr},
     sync::Arc,
 };
-use tokio::{net::TcpListener, sync::watch};
-
-/// The open-file limit that the driver of a pool requests. It is capped because child processes
-/// inherit it, and some programs iterate over every possible descriptor.
-const MAX_OPEN_FILES: u64 = 65_536;
+use tokio::{net::TcpListener, task::JoinSet};
+use tracing::Level;
 
 /// The listener for the control API. It is bound before the fleet starts, because the address may
 /// be in use and executors need to know it.
 pub struct ApiListener {
     listener: TcpListener,
-    options: Options,
+    options: http::Options,
+    log: Log,
     advertised: Option<String>,
     /// The initial certificate, if the API uses TLS.
     certificate: Option<Certificate>,
@@ -41,44 +43,48 @@ pub struct ApiListener {
 impl ApiListener {
     /// Binds the `--listen` address, or a local port if a pool needs one. Returns `None` if no
     /// listener is needed.
-    pub fn bind(args: &RunArgs, file: &FleetFile) -> Result<Option<Self>, CliError> {
-        let Some(addr) = listen_address(args, file)? else {
+    pub fn bind(options: &Options, file: &FleetFile) -> Result<Option<Self>, String> {
+        let Some(addr) = listen_address(options, file)? else {
             return Ok(None);
         };
         if count_pools(file) > 0 {
             raise_nofile_limit();
-            if args.users_file.is_some() && file.shutdown != Shutdown::Leave {
-                print::warning(
-                    &"stopping or restarting this driver ends all users' hired executors; set \
+            if options.users_file.is_some() && file.shutdown != Shutdown::Leave {
+                options.warn(
+                    "stopping or restarting this driver ends all users' hired executors; set \
                       `shutdown: leave` in the fleet file to keep them",
                 );
             }
         }
         let listen_error = |reason: &str| format!("--listen {addr}: {reason}");
-        let token = args.token_file.as_deref().map(read_token).transpose()?;
+        let token = options.token_file.as_deref();
+        let token = token
+            .map(|path| read_token(path, options.log))
+            .transpose()?;
         if token.is_none() && !addr.ip().is_loopback() {
             let reason = "this address is reachable from other machines and requires a token; pass \
                  --token-file";
-            return Err(listen_error(reason).into());
+            return Err(listen_error(reason));
         }
         let listener = bind::listen(addr).map_err(|reason| listen_error(&reason))?;
         let metrics = Metrics::global();
         let metrics = Arc::new(move || metrics.render());
         let is_kube = file.cluster == ClusterKind::Kube;
-        let (access, certificate) = AccessFiles::read(args, token.as_deref(), is_kube)?;
+        let (access, certificate) = AccessFiles::read(options, token.as_deref(), is_kube)?;
         let listener = Self {
             listener,
-            options: Options {
+            log: options.log,
+            options: http::Options {
                 token,
                 metrics: Some(metrics),
             },
-            advertised: args.advertise.clone(),
+            advertised: options.advertise.clone(),
             certificate,
             access,
-            audience: args
+            audience: options
                 .users_file
                 .as_ref()
-                .map(|_| args.token_audience.clone()),
+                .map(|_| options.token_audience.clone()),
         };
         if let Some(url) = listener.url_for_executors(is_kube) {
             listener.check_tls_url(&url);
@@ -94,15 +100,21 @@ impl ApiListener {
         };
         let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
         if uri.scheme_str() != Some("https") {
-            print::warning(&format!(
-                "executors connect to {url}, but the control API serves HTTPS; use https:// in \
+            (self.log)(
+                Level::WARN,
+                &format!(
+                    "executors connect to {url}, but the control API serves HTTPS; use https:// in \
                  --advertise"
-            ));
+                ),
+            );
         } else if !certificate.covers(host) {
-            print::warning(&format!(
-                "executors connect to {url}, but the certificate is not valid for {host}; add that \
+            (self.log)(
+                Level::WARN,
+                &format!(
+                    "executors connect to {url}, but the certificate is not valid for {host}; add that \
                  name to the certificate, or set --advertise"
-            ));
+                ),
+            );
         }
     }
 
@@ -129,49 +141,51 @@ impl ApiListener {
             .or_else(|| self.url().filter(|_| !is_unreachable))
     }
 
-    /// Returns the bearer token that clients must send, if any.
-    pub fn token(&self) -> Option<&str> {
-        self.options.token.as_deref()
+    /// Makes the fleet pass a token and the CA certificates to its executors, if they are configured.
+    pub fn pass_credentials(&self, mut builder: FleetBuilder) -> FleetBuilder {
+        if let Some(token) = &self.options.token {
+            builder = builder.api_token(token);
+        }
+        if let Some(certificates) = self.access.ca() {
+            builder = builder.api_ca(certificates);
+        }
+        builder
     }
 
-    /// Returns the CA certificates that executors trust, if they are configured.
-    pub fn ca(&self) -> Option<watch::Receiver<String>> {
-        self.access.ca()
-    }
-
-    /// Starts serving the fleet. `cluster` verifies service account tokens. Returns the server and
+    /// Starts serving the fleet. `reviewer` verifies service account tokens. Returns the server and
     /// the files that configure access to it.
     pub fn serve(
         mut self,
         handle: Handle,
-        cluster: Option<Arc<KubeCluster>>,
-    ) -> Result<(Server, AccessFiles), CliError> {
+        reviewer: Option<Arc<dyn TokenReviewer>>,
+    ) -> Result<(Server, AccessFiles), String> {
         let listener = self.listener;
         let server = match self.certificate {
             Some(certificate) => Server::start_tls(listener, handle, self.options, certificate),
             None => Server::start(listener, handle, self.options),
         };
         let mut server = server.map_err(|error| error.to_string())?;
-        if let Some((cluster, audience)) = cluster.zip(self.audience) {
-            server.accept_service_accounts(cluster, &audience);
+        if let Some((reviewer, audience)) = reviewer.zip(self.audience) {
+            server.accept_service_accounts(reviewer, &audience);
         }
         if let Some(Err(reason)) = self.access.apply_users(&server) {
-            print::warning(&reason);
+            (self.log)(Level::WARN, &reason);
         }
         Ok((server, self.access))
     }
 }
 
-/// Serves the metrics on `address` until the process exits. Must be called before the fleet starts,
-/// so that its metrics are recorded from the beginning.
-pub fn start_metrics_server(address: SocketAddr) -> Result<(), CliError> {
+/// Serves the metrics on `address` until the returned set is dropped. Must be called before the
+/// fleet starts, so that its metrics are recorded from the beginning.
+pub fn start_metrics_server(address: SocketAddr, log: Log) -> Result<JoinSet<()>, String> {
     let listener = bind::listen(address);
     let listener = listener.map_err(|reason| format!("--metrics-listen {address}: {reason}"))?;
     let address = listener.local_addr().unwrap_or(address);
-    print::info(&format!("metrics at http://{address}/metrics"));
+    log(Level::INFO, &format!("metrics at http://{address}/metrics"));
     let metrics = Metrics::global();
-    tokio::spawn(serve_metrics(listener, move || metrics.render()));
-    Ok(())
+    let mut server = JoinSet::new();
+    server.spawn(serve_metrics(listener, move || metrics.render()).map(drop));
+    Ok(server)
 }
 
 /// Returns the number of pool groups whose executors connect to the control API.
@@ -186,12 +200,19 @@ fn count_pools(file: &FleetFile) -> usize {
 /// Raises the open-file limit, because each pool executor and each client needs a connection. If
 /// that fails, new connections wait until others close.
 pub fn raise_nofile_limit() {
-    let files = getrlimit(Resource::Nofile);
-    let limit = files
-        .maximum
-        .map_or(MAX_OPEN_FILES, |limit| limit.min(MAX_OPEN_FILES));
-    let current = files.current.map(|current| current.max(limit));
-    let _ = setrlimit(Resource::Nofile, Rlimit { current, ..files });
+    #[cfg(unix)]
+    {
+        use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+        /// The limit is capped because child processes inherit it, and some programs iterate over
+        /// every possible descriptor.
+        const MAX_OPEN_FILES: u64 = 65_536;
+        let files = getrlimit(Resource::Nofile);
+        let limit = files
+            .maximum
+            .map_or(MAX_OPEN_FILES, |limit| limit.min(MAX_OPEN_FILES));
+        let current = files.current.map(|current| current.max(limit));
+        let _ = setrlimit(Resource::Nofile, Rlimit { current, ..files });
+    }
 }
 
 /// Fails if `file` has self-reporting workers and the run has no `--listen` address. The address must
@@ -208,11 +229,11 @@ pub fn check_workers_can_report(file: &FleetFile, has_listen_address: bool) -> R
 }
 
 /// Returns the address to listen on: `--listen`, or a free loopback port if a pool needs one.
-fn listen_address(args: &RunArgs, file: &FleetFile) -> Result<Option<SocketAddr>, CliError> {
-    check_workers_can_report(file, args.listen.is_some())?;
+fn listen_address(options: &Options, file: &FleetFile) -> Result<Option<SocketAddr>, String> {
+    check_workers_can_report(file, options.listen.is_some())?;
     let pools = count_pools(file);
-    if args.listen.is_some() || pools == 0 {
-        return Ok(args.listen);
+    if options.listen.is_some() || pools == 0 {
+        return Ok(options.listen);
     }
     let reason = match file.cluster {
         ClusterKind::Kube => {

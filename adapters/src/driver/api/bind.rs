@@ -44,7 +44,9 @@ fn bind(address: SocketAddr) -> io::Result<TcpListener> {
         // Accept IPv4 regardless of the sysctl `net.ipv6.bindv6only`.
         socket.set_only_v6(false)?;
     }
-    // A restarted driver must not have to wait for its predecessor's connections to time out.
+    // A restarted driver must not have to wait for its predecessor's connections to time out. On
+    // Windows, this option would let two processes bind the same port.
+    #[cfg(unix)]
     socket.set_reuse_address(true)?;
     socket.set_nonblocking(true)?;
     socket.bind(&address.into())?;
@@ -52,7 +54,7 @@ fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     TcpListener::from_std(socket.into())
 }
 
-#[cfg(test)]
+#[cfg(all(test, unix))]
 mod tests {
     use super::*;
     use rustix::io::Errno;

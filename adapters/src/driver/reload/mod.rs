@@ -1,20 +1,17 @@
 //! Hot reload: applies edits of the fleet file to the running fleet.
 
-pub mod version;
 pub mod watch;
 pub mod work_dirs;
 
-use crate::{
-    args::RunArgs,
-    messages,
-    reload::{
-        version::{Source, Version},
-        watch::{FileSnapshot, Observation, Poller},
-        work_dirs::WorkDirs,
-    },
-    run::{owner::owner, serve::check_workers_can_report},
+use self::{
+    watch::{FileSnapshot, Observation, Poller},
+    work_dirs::WorkDirs,
 };
-use evenkeel::{
+use super::{
+    Definition, Options, api::check_workers_can_report, cluster::owner::owner,
+    settings::changed_immutable_keys,
+};
+use crate::{
     Handle,
     api::owner::Owner,
     core::{
@@ -24,9 +21,14 @@ use evenkeel::{
         plan::GroupStatus,
     },
     file::{ClusterKind, FleetFile, FleetKeys},
-    shell::AddError,
+    messages,
 };
-use std::{path::PathBuf, process, sync::mpsc::Receiver, thread, time::Duration};
+use std::{
+    process,
+    sync::mpsc::{self, Receiver},
+    thread,
+    time::Duration,
+};
 use tokio::{
     sync::mpsc::{UnboundedReceiver, unbounded_channel},
     time::Instant,
@@ -45,28 +47,32 @@ const MAX_LISTED_CHANGES: usize = 12;
 /// The keys that identify the fleet. A file that changes one of them describes a different fleet.
 const IDENTITY_KEYS: [&str; 3] = ["fleet", "cluster", "namespace"];
 
-/// The outcome of a reload.
+/// The outcome of applying a changed fleet file.
 #[derive(Clone, Debug, Default)]
+#[non_exhaustive]
 pub struct Edit {
     /// Informational messages, such as the changes that were applied.
     pub messages: Vec<String>,
     /// Warnings, such as the changes that were rejected.
     pub warnings: Vec<String>,
     /// The new shutdown policy and time limit, or `None` if nothing was applied.
-    pub shutdown: Option<(Shutdown, Option<Span>)>,
+    pub(super) shutdown: Option<(Shutdown, Option<Span>)>,
 }
 
 /// Applies edits of the fleet file to the running fleet.
 pub struct Reloader {
     observations: UnboundedReceiver<Observation>,
+    /// Keeps the polling thread alive if there is no other source of reload requests.
+    no_requests: Option<mpsc::Sender<()>>,
     /// The change number of the last edit that was handled.
     settled: u64,
     /// The change number of the last edit whose delay was announced.
     announced: u64,
-    path: PathBuf,
+    /// Whether an immediate reload can be requested with SIGHUP.
+    handles_sighup: bool,
     /// The keys that the fleet was started with.
     initial_keys: FleetKeys,
-    /// The values set on the command line, which override the file.
+    /// The values set in the options, which override the file.
     overrides: Overrides,
     /// Whether the executors are garbage-collected with the pod that this process runs in.
     owned_by_driver: bool,
@@ -77,7 +83,7 @@ pub struct Reloader {
     run_for: Option<Span>,
     /// The version that was last applied. A group whose edit was rejected keeps its previous
     /// definition here.
-    last: Version,
+    last: Definition,
 }
 
 #[derive(Clone, Copy)]
@@ -88,53 +94,50 @@ struct Overrides {
 }
 
 impl Reloader {
-    /// Starts polling the file on a thread. A message on `reload_requests` forces an immediate
-    /// reload.
-    pub fn watch(
-        args: &RunArgs,
-        source: Source,
-        first: Version,
-        reload_requests: Receiver<()>,
-    ) -> Self {
-        let (sender, observations) = unbounded_channel();
-        let cluster = first.file.cluster;
-        let work_dirs = (cluster == ClusterKind::Process).then(|| WorkDirs::new(&source.path));
-        let poller = Poller::new(
-            source.with_cluster(cluster),
-            first.clone(),
-            std::time::Instant::now(),
-        );
-        thread::spawn(move || watch::watch(poller, work_dirs, &reload_requests, &sender));
+    pub fn new(first: Definition, options: &Options) -> Self {
         let overrides = Overrides {
-            cluster: args.cluster.is_some(),
-            namespace: args.kube.namespace.is_some(),
-            run_for: args.run_for,
+            cluster: first.source.overrides_cluster(),
+            namespace: options.overrides_namespace(),
+            run_for: options.run_for,
         };
         Self {
-            has_listen_address: args.listen.is_some(),
-            ..Self::new(args.file.clone(), overrides, first, observations)
+            observations: unbounded_channel().1,
+            no_requests: None,
+            settled: 0,
+            announced: 0,
+            handles_sighup: false,
+            initial_keys: first.settings.keys.clone(),
+            overrides,
+            owned_by_driver: owner(first.file()) == Ok(Owner::Driver),
+            has_listen_address: options.listen.is_some(),
+            start_time: Instant::now(),
+            run_for: overrides.run_for.or(first.file().run_for),
+            last: first,
         }
     }
 
-    fn new(
-        path: PathBuf,
-        overrides: Overrides,
-        first: Version,
-        observations: UnboundedReceiver<Observation>,
-    ) -> Self {
-        Self {
-            observations,
-            settled: 0,
-            announced: 0,
-            path,
-            initial_keys: first.keys.clone(),
-            overrides,
-            owned_by_driver: owner(&first.file) == Ok(Owner::Driver),
-            has_listen_address: false,
-            start_time: Instant::now(),
-            run_for: overrides.run_for.or(first.file.run_for),
-            last: first,
-        }
+    /// Starts polling the file on a thread.
+    ///
+    /// The command passes `sighups`, each of which forces an immediate reload. It also owns the
+    /// process, so the thread then keeps the working directory up to date.
+    pub fn watch(&mut self, sighups: Option<Receiver<()>>) {
+        let (sender, observations) = unbounded_channel();
+        (self.observations, self.settled, self.announced) = (observations, 0, 0);
+        self.handles_sighup = sighups.is_some();
+        let (source, cluster) = (self.last.source.clone(), self.last.file().cluster);
+        let follows_dirs = self.handles_sighup && cluster == ClusterKind::Process;
+        let work_dirs = follows_dirs.then(|| WorkDirs::new(&source.path));
+        let requests = sighups.unwrap_or_else(|| {
+            let (sender, requests) = mpsc::channel();
+            self.no_requests = Some(sender);
+            requests
+        });
+        let poller = Poller::new(
+            source.with_cluster(cluster),
+            self.last.clone(),
+            std::time::Instant::now(),
+        );
+        thread::spawn(move || watch::watch(poller, work_dirs, &requests, &sender));
     }
 
     /// Waits for the next observation, or returns `None` if the watcher has stopped.
@@ -153,7 +156,10 @@ impl Reloader {
             _ if snapshot.forced => (Duration::ZERO, None),
             Ok(new)
                 if self
-                    .check_compatible(&new.file, &self.changed_immutable_keys(&new.keys))
+                    .check_compatible(
+                        &new.settings.file,
+                        &self.changed_immutable_keys(&new.settings.keys),
+                    )
                     .is_ok() =>
             {
                 match self.describe_disruption(fleet, new) {
@@ -165,7 +171,7 @@ impl Reloader {
         };
         if snapshot.unchanged_for >= debounce {
             self.settled = snapshot.change;
-            return self.apply(fleet, snapshot.version.map(|new| Version::clone(&new)));
+            return self.apply(fleet, snapshot.version.map(|new| Definition::clone(&new)));
         }
         let is_new = snapshot.unchanged_for >= DEBOUNCE && self.announced != snapshot.change;
         let message = reason.filter(|_| is_new && fleet.requested_shutdown().is_none());
@@ -180,13 +186,13 @@ impl Reloader {
 
     /// Returns a message that announces a delay if the new version would terminate executors or
     /// removes keys. Otherwise returns `None`.
-    fn describe_disruption(&self, fleet: &Handle, new: &Version) -> Option<String> {
-        let (before, now) = (&self.last.file.groups, &new.file.groups);
+    fn describe_disruption(&self, fleet: &Handle, new: &Definition) -> Option<String> {
+        let (before, now) = (&self.last.settings.file.groups, &new.settings.file.groups);
         let status = fleet.status().borrow().clone();
         let describe_group = |(group, status): (&Group, &GroupStatus)| {
             let (current, old) = (status.counting, before.get(group)?);
             let (group_config, engine) = (
-                new.file.config.group(group),
+                new.settings.file.config.group(group),
                 self.initial_keys.config.engine,
             );
             let terminated = match now.get(group) {
@@ -199,7 +205,8 @@ impl Reloader {
                     current
                 }
                 Some(edited)
-                    if new.has_target(group) && edited.desired().target != old.desired().target =>
+                    if new.settings.has_target(group)
+                        && edited.desired().target != old.desired().target =>
                 {
                     let excess = current.saturating_sub(edited.desired().target);
                     // Ready executors are only removed when the engine releases them.
@@ -228,26 +235,29 @@ impl Reloader {
                 affected.join(", ")
             ),
         };
+        let shortcut = match self.handles_sighup {
+            true => format!(", or immediately with `kill -HUP {}`", process::id()),
+            false => String::new(),
+        };
         Some(format!(
             "{} has changed: {}. {effect}, so it takes effect once the file has been unchanged \
-             for {} s, or immediately with `kill -HUP {}`",
-            self.path.display(),
+             for {} s{shortcut}",
+            new.source.name,
             messages::some(
                 changes.iter().map(ToString::to_string),
                 MAX_LISTED_CHANGES,
                 ", "
             ),
             DEBOUNCE_DESTRUCTIVE.as_secs(),
-            process::id()
         ))
     }
 
     /// Returns whether `new` changes a group's claims so that existing ones become unusable.
-    fn may_delete_claims(&self, new: &Version) -> bool {
-        new.file.groups.keys().any(|group| {
+    fn may_delete_claims(&self, new: &Definition) -> bool {
+        new.settings.file.groups.keys().any(|group| {
             let (before, after) = (
-                self.last.file.config.group(group),
-                new.file.config.group(group),
+                self.last.settings.file.config.group(group),
+                new.settings.file.config.group(group),
             );
             let (Some(old), Some(claims)) = (&before.claims, &after.claims) else {
                 return false;
@@ -257,39 +267,42 @@ impl Reloader {
         })
     }
 
-    /// Applies the differences from the last applied version. Changes made at run time are kept
-    /// unless the file changes the same keys.
-    fn apply(&mut self, fleet: &Handle, new: Result<Version, String>) -> Edit {
-        let path = self.path.display();
-        let unchanged = |reason: &str| Edit {
+    /// Like [`try_apply`](Self::try_apply), but turns an error into a warning.
+    fn apply(&mut self, fleet: &Handle, new: Result<Definition, String>) -> Edit {
+        let result = new.and_then(|new| self.try_apply(fleet, new));
+        result.unwrap_or_else(|reason| Edit {
             warnings: vec![format!("{reason}; the fleet is unchanged")],
             ..Edit::default()
-        };
-        let mut new = match new {
-            Ok(new) => new,
-            Err(reason) => return unchanged(&reason),
-        };
-        let immutable = self.changed_immutable_keys(&new.keys);
-        if let Err(reason) = self.check_compatible(&new.file, &immutable) {
-            return unchanged(&format!("{path}: {reason}"));
-        }
+        })
+    }
+
+    /// Applies the differences from the last applied version. Changes made at run time are kept
+    /// unless the file changes the same keys.
+    ///
+    /// # Errors
+    /// Fails without changing anything if the file is incompatible with the running fleet.
+    pub fn try_apply(&mut self, fleet: &Handle, mut new: Definition) -> Result<Edit, String> {
+        let path = new.source.name.clone();
+        let immutable = self.changed_immutable_keys(&new.settings.keys);
+        self.check_compatible(&new.settings.file, &immutable)
+            .map_err(|reason| format!("{path}: {reason}"))?;
         if fleet.requested_shutdown().is_some() {
-            return Edit::default();
+            return Ok(Edit::default());
         }
-        let run_for = self.overrides.run_for.or(new.file.run_for);
+        let run_for = self.overrides.run_for.or(new.settings.file.run_for);
         let is_expired = run_for != self.run_for && self.is_expired(run_for);
         if !is_expired {
             self.run_for = run_for;
         }
-        let rejected = self.send_changes(fleet, &new);
+        let rejected = self.last.settings.send_changes(fleet, &new.settings);
         for (group, _) in &rejected {
             new.restore_group(group, &self.last);
         }
         let mut changes = self.last.changes_to(&new);
         changes.retain(|change| match change.path.as_str() {
             "for" => self.overrides.run_for.is_none() && !is_expired,
-            // Omit keys that had no effect. An identity key can only differ here if the command
-            // line overrides it.
+            // Omit keys that had no effect. An identity key can only differ here if an option
+            // overrides it.
             change => !IDENTITY_KEYS.contains(&change) && !immutable.contains(&change),
         });
         let message = match changes.len() {
@@ -313,8 +326,9 @@ impl Reloader {
                 "the fleet has already run for longer than this; keeping the previous time limit";
             problems.push(format!("{path}: for: {reason}"));
         }
-        let known = &self.last.file.warnings;
+        let known = &self.last.settings.file.warnings;
         let new_warnings = new
+            .settings
             .file
             .warnings
             .iter()
@@ -322,13 +336,13 @@ impl Reloader {
         problems.extend(new_warnings.map(ToString::to_string));
         let rejected = rejected.iter();
         problems.extend(rejected.map(|(_, error)| format!("{path}: {error}")));
-        let shutdown = Some((new.file.shutdown, self.run_for));
+        let shutdown = Some((new.settings.file.shutdown, self.run_for));
         self.last = new;
-        Edit {
+        Ok(Edit {
             messages: vec![message],
             warnings: problems,
             shutdown,
-        }
+        })
     }
 
     fn is_expired(&self, run_for: Option<Span>) -> bool {
@@ -361,99 +375,27 @@ impl Reloader {
         owner(new).map(drop)
     }
 
-    /// Sends the changes to the fleet and returns the groups that it rejected. Errors from a
-    /// stopped fleet are ignored, because the run loop reports that.
-    fn send_changes(&self, fleet: &Handle, new: &Version) -> Vec<(Group, AddError)> {
-        let (before, now) = (&self.last.file, &new.file);
-        fleet.set_default_shutdown(now.shutdown);
-        let main = &new.keys.config.main_container;
-        if self.last.keys.config.main_container != *main {
-            fleet.set_main_container(main.clone());
-        }
-        // With `on_max_idle: shutdown`, the cost settings also contain the shutdown policy.
-        let costs_changed = before.config.costs != now.config.costs;
-        if costs_changed || self.last.keys.config != new.keys.config {
-            let _ = fleet.configure(now.config.clone());
-        }
-        let is_removed = |group: &&Group| !now.groups.contains_key(*group);
-        for group in before.groups.keys().filter(is_removed) {
-            let _ = fleet.remove_group(group.clone());
-        }
-        let mut rejected = Vec::new();
-        for (group, file) in &now.groups {
-            let Some(after) = new.spec(group) else {
-                continue;
-            };
-            let is_same = before.groups.get(group) == Some(file)
-                && before.config.group(group) == now.config.group(group)
-                && self.last.has_target(group) == new.has_target(group);
-            let changed = match self.last.spec(group) {
-                Some(_) if is_same => continue,
-                Some(before) => fleet.amend_group(group.clone(), &before, after),
-                None => fleet.set_group(group.clone(), after).map(|()| {
-                    fleet.record_configured_target(group.clone(), new.target(group));
-                }),
-            };
-            if let Err(error @ AddError::Group(_)) = changed {
-                rejected.push((group.clone(), error));
-            }
-        }
-        rejected
-    }
-
     /// Returns the keys that differ from the initial file but cannot change while the fleet is
     /// running.
     fn changed_immutable_keys(&self, now: &FleetKeys) -> Vec<&'static str> {
-        let (initial, overrides) = (&self.initial_keys, self.overrides);
-        let (old, new) = (&initial.config, &now.config);
-        [
-            ("fleet", initial.fleet != now.fleet),
-            (
-                "cluster",
-                !overrides.cluster && initial.cluster != now.cluster,
-            ),
-            (
-                "namespace",
-                !overrides.namespace && initial.namespace != now.namespace,
-            ),
-            ("simulation", initial.fault_profile() != now.fault_profile()),
-            ("config.engine", old.engine != new.engine),
-            ("config.protect_busy", old.protect_busy != new.protect_busy),
-            (
-                "config.check_all_containers",
-                old.check_all_containers != new.check_all_containers,
-            ),
-            ("config.lease", old.lease != new.lease),
-            (
-                "config.lease_duration",
-                old.lease_duration != new.lease_duration,
-            ),
-            ("config.lease_file", old.lease_file != new.lease_file),
-            (
-                "config.strict_fields",
-                old.strict_fields != new.strict_fields,
-            ),
-            ("config.events", old.events != new.events),
-            (
-                "config.pod_name_prefix",
-                old.pod_name_prefix != new.pod_name_prefix,
-            ),
-            ("config.owner", old.owner != new.owner),
-        ]
-        .into_iter()
-        .filter_map(|(key, differs)| differs.then_some(key))
-        .collect()
+        let mut keys = changed_immutable_keys(&self.initial_keys, now);
+        keys.retain(|key| match *key {
+            "cluster" => !self.overrides.cluster,
+            "namespace" => !self.overrides.namespace,
+            _ => true,
+        });
+        keys
     }
 }
 
-#[cfg(test)]
+#[cfg(all(test, unix))]
 mod writer_tests;
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use evenkeel::{
-        Event, Fleet, PodTemplate, Running,
+    use crate::{
+        Event, PodTemplate, Running,
         core::output::Notice,
         fake::{FakeCluster, World, WorldConfig},
         port::{Cluster, ListParams},
@@ -470,20 +412,10 @@ mod tests {
 
     /// Starts a fleet from the given file content, and also returns its cluster.
     pub fn start_from(text: &str) -> (Running, Reloader, FakeCluster) {
-        let first = Version::from_text(text);
-        let cluster = FakeCluster::new(World::new(WorldConfig::default()), &first.file.fleet);
-        let fleet = Fleet::builder(first.file.fleet.clone())
-            .config(first.file.config.clone())
-            .default_shutdown(first.file.shutdown)
-            .desired_groups(first.file.desired_groups())
-            .templates(first.file.templates())
-            .start(Arc::new(cluster.clone()));
-        let overrides = Overrides {
-            cluster: false,
-            namespace: false,
-            run_for: None,
-        };
-        let reloader = Reloader::new("fleet.yaml".into(), overrides, first, unbounded_channel().1);
+        let first = Definition::from_text(text);
+        let cluster = FakeCluster::new(World::new(WorldConfig::default()), &first.file().fleet);
+        let fleet = first.settings.builder().start(Arc::new(cluster.clone()));
+        let reloader = Reloader::new(first, &Options::default());
         (fleet.expect("starts"), reloader, cluster)
     }
 
@@ -502,7 +434,7 @@ mod tests {
             (&none, "groups.a.target (removed), groups.b (new)", [5, 2]),
             (&zero, "groups.a.target: 0", [0, 2]),
         ] {
-            let edit = reloader.apply(fleet, Ok(Version::from_text(text)));
+            let edit = reloader.apply(fleet, Ok(Definition::from_text(text)));
             assert!(edit.messages[0].ends_with(expected), "{edit:?}");
             let status = fleet.wait_until_at_target().await.expect("fleet converges");
             assert_eq!(["a", "b"].map(|group| status.groups[group].target), targets);
@@ -513,14 +445,20 @@ mod tests {
     async fn runtime_image_survives_unrelated_edit() {
         let (fleet, mut reloader, cluster) = start_from(FILE);
         let fleet = &fleet.handle;
-        let set = Version::from_text(&FILE.replace("image: i", "image: j")).spec("a");
+        let set = Definition::from_text(&FILE.replace("image: i", "image: j"))
+            .settings
+            .spec("a");
         fleet
             .set_group("a", set.expect("group exists"))
             .expect("runs");
         fleet.wait_until_at_target().await.expect("fleet converges");
-        let hash = |text: &str| Version::from_text(text).file.groups["a"].template.hash();
+        let hash = |text: &str| {
+            Definition::from_text(text).file().groups["a"]
+                .template
+                .hash()
+        };
         let text = FILE.replace("image: i", "image: i, env: {A: b}");
-        reloader.apply(fleet, Ok(Version::from_text(&text)));
+        reloader.apply(fleet, Ok(Definition::from_text(&text)));
         tokio::time::sleep(Duration::from_secs(900)).await;
         let listing = cluster
             .list(ListParams::default())
@@ -540,14 +478,16 @@ mod tests {
         let (fleet, mut reloader, _) = start_from(&text);
         let fleet = &fleet.handle;
         let mounts = "template: {spec: {containers: [{name: c, image: i, volumeMounts: [{name: v, mountPath: /tmp}]}]}}";
-        let set = Version::from_text(&text.replace("image: i", mounts)).spec("a");
+        let set = Definition::from_text(&text.replace("image: i", mounts))
+            .settings
+            .spec("a");
         fleet
             .set_group("a", set.expect("group exists"))
             .expect("runs");
         let more = text.replace("target: 3", "target: 5");
         let edit = reloader.apply(
             fleet,
-            Ok(Version::from_text(&more.replace("/data", "/tmp"))),
+            Ok(Definition::from_text(&more.replace("/data", "/tmp"))),
         );
         assert!(
             edit.warnings[0].contains("mounts \"v\" at /tmp"),
@@ -557,7 +497,7 @@ mod tests {
             edit.messages[0].ends_with("nothing has changed"),
             "{edit:?}"
         );
-        let edit = reloader.apply(fleet, Ok(Version::from_text(&more)));
+        let edit = reloader.apply(fleet, Ok(Definition::from_text(&more)));
         assert!(edit.messages[0].ends_with("groups.a.target: 5"), "{edit:?}");
         let status = fleet.wait_until_at_target().await.expect("fleet converges");
         assert_eq!(status.groups["a"].target, 5);
@@ -569,7 +509,7 @@ mod tests {
         let fleet = &fleet.handle;
         tokio::time::sleep(Duration::from_secs(60)).await;
         let text = format!("{FILE}shutdown: leave\nfor: 1m\n");
-        let edit = reloader.apply(fleet, Ok(Version::from_text(&text)));
+        let edit = reloader.apply(fleet, Ok(Definition::from_text(&text)));
         assert!(edit.messages[0].ends_with("applied shutdown"), "{edit:?}");
         assert!(
             edit.warnings[0].contains("has already run for longer"),
@@ -577,7 +517,7 @@ mod tests {
         );
         assert_eq!(edit.shutdown, Some((Shutdown::Leave, None)));
         assert_eq!(fleet.default_shutdown(), Some(Shutdown::Leave));
-        let edit = reloader.apply(fleet, Ok(Version::from_text(&text.replace("1m", "2m"))));
+        let edit = reloader.apply(fleet, Ok(Definition::from_text(&text.replace("1m", "2m"))));
         assert_eq!(
             edit.shutdown,
             Some((Shutdown::Leave, Some(Span::seconds(120))))
@@ -589,7 +529,7 @@ mod tests {
         let text = "fleet: f\nconfig: {max_idle: 30m, on_max_idle: shutdown}\ngroups: {a: {target: 1, image: i}}\n";
         let (mut fleet, mut reloader, _) = start_from(text);
         let handle = fleet.handle.clone();
-        let drain = Version::from_text(&format!("{text}shutdown: drain\n"));
+        let drain = Definition::from_text(&format!("{text}shutdown: drain\n"));
         reloader.apply(&handle, Ok(drain));
         let mut drained = 0;
         while let Some(event) = fleet.events.recv().await {
@@ -613,13 +553,13 @@ mod tests {
         let text = "fleet: f\ncluster: kube\ngroups: {a: {target: 0, image: i}}\n";
         let (fleet, mut reloader, _) = start_from(text);
         let text = text.replace("i}}", "i}, b: {image: i, self_reporting: true}}");
-        let edit = reloader.apply(&fleet.handle, Ok(Version::from_text(&text)));
+        let edit = reloader.apply(&fleet.handle, Ok(Definition::from_text(&text)));
         assert!(
             edit.messages.is_empty() && edit.warnings[0].contains("--listen"),
             "{edit:?}"
         );
         reloader.has_listen_address = true;
-        let edit = reloader.apply(&fleet.handle, Ok(Version::from_text(&text)));
+        let edit = reloader.apply(&fleet.handle, Ok(Definition::from_text(&text)));
         assert!(edit.messages[0].ends_with("groups.b (new)"), "{edit:?}");
     }
 
@@ -637,7 +577,7 @@ mod tests {
             ),
             (leave, "`shutdown: leave` requires a restart"),
         ] {
-            let edit = reloader.apply(&fleet.handle, Ok(Version::from_text(&text)));
+            let edit = reloader.apply(&fleet.handle, Ok(Definition::from_text(&text)));
             assert!(edit.warnings[0].contains(expected), "{edit:?}");
             assert!(
                 edit.messages.is_empty() && edit.shutdown.is_none(),

@@ -1,6 +1,6 @@
 //! Parses `--users-file`: the users that may hire executors from a pool.
 
-use evenkeel::http::PoolUser;
+use crate::http::PoolUser;
 
 /// Minimum length of a token. It keeps a misplaced word or limit from becoming a valid token.
 const MIN_TOKEN_LENGTH: usize = 16;

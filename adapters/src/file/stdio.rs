@@ -1,6 +1,6 @@
 //! The file name `-`, which stands for standard input or standard output.
 
-use evenkeel::file;
+use crate::file;
 use std::{
     io::{self, Read},
     path::Path,

@@ -1,7 +1,7 @@
 //! Detects changes to small configuration files by polling. Polling also sees the symlink swaps
 //! with which the kubelet updates Secrets and ConfigMaps.
 
-use crate::{exit::CliError, stdio};
+use crate::file::stdio;
 use std::path::{Path, PathBuf};
 
 /// A file whose content is polled.
@@ -17,8 +17,8 @@ impl PolledFile {
     /// Reads the initial content with `read`.
     pub fn open(
         path: &Path,
-        read: impl FnOnce(&Path) -> Result<String, CliError>,
-    ) -> Result<Self, CliError> {
+        read: impl FnOnce(&Path) -> Result<String, String>,
+    ) -> Result<Self, String> {
         let text = read(path)?;
         Ok(Self {
             path: path.to_owned(),

@@ -1,10 +1,10 @@
 //! Waits at startup until the API server can be reached. In a service mesh, the driver often starts
 //! before the sidecar that forwards its connections.
 
-use crate::messages;
-use evenkeel::{
+use crate::{
     core::Span,
     kube::{ConnectError, driver_pod},
+    messages,
 };
 use std::{
     io::{self, IsTerminal},
