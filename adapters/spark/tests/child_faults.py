@@ -10,7 +10,8 @@ from allocator_helpers import start
 from child_helpers import FAILS, check_replacement, delete, lease_file, restart, running, unreliable_command
 from helpers import evenkeel_pid, post, wait_until
 
-sc = start({"executor.instances": 2, "evenkeel.command": unreliable_command()})
+unreliable_command()  # The working directory is on the class path, so the allocator unpacks this file.
+sc = start({"executor.instances": 2})
 ids = running(sc, 2)
 # Simulated pods never register, so this job ends only if it is aborted.
 job = threading.Thread(target=sc.range(1, numSlices=1).count, daemon=True)
@@ -62,12 +63,13 @@ print("the running process restored its directory")
 FAILS.touch()
 directory = lease_file(sc).parent
 os.kill(evenkeel_pid(sc), signal.SIGKILL)
-shutil.rmtree(directory)
+for lost in [directory, *directory.parent.glob("evenkeel-bin*")]:
+    shutil.rmtree(lost)
 delete(sc, ids)
 time.sleep(3)
 FAILS.unlink()
 assert max(ids) < min(ids := running(sc, 4))
-print("a new process reused no id although its directory and all pods were gone")
+print("a new process reused no id although its directory, its binary and all pods were gone")
 
 directory = lease_file(sc).parent
 shutil.rmtree(directory)

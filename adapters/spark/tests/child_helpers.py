@@ -12,7 +12,7 @@ HANGS, FAILS = Path("hangs").absolute(), Path("fails").absolute()
 
 def unreliable_command():
     """Returns a command that runs evenkeel, but hangs while the file HANGS exists, and fails while FAILS does."""
-    script = Path("unreliable.sh").absolute()
+    script = Path("evenkeel").absolute()
     script.write_text(f'#!/bin/sh\n[ ! -e {HANGS} ] || sleep 1000\n[ ! -e {FAILS} ] || exit 1\nexec "$EVENKEEL_BIN" "$@"\n')
     script.chmod(0o755)
     return script

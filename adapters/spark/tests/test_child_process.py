@@ -29,7 +29,7 @@ class Case(Base):
 
 class Faults(Case):
     def test_allocation_resumes_after_each_fault(self):
-        out, log = self.assert_succeeds(self.submit("child_faults.py"), 900)
+        out, log = self.assert_succeeds(self.submit("child_faults.py", command=None, **{"driver.extraClassPath": "."}), 900)
         self.assertEqual(len(out.splitlines()), 8, out)
         self.assertEqual(log.count("No executors are added or replaced until Evenkeel runs again"), 2, "once per outage")
         self.assertIn("Evenkeel does not respond; restarting it", log)

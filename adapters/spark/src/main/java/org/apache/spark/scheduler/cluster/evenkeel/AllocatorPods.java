@@ -66,6 +66,12 @@ final class AllocatorPods implements ExecutorProvider {
     return credentials;
   }
 
+  /** Short, because Spark's allocator can take over. */
+  @Override
+  public Duration startTimeout() {
+    return Duration.ofSeconds(20);
+  }
+
   /** The roles that Spark's operators create don't allow Leases. */
   @Override
   public boolean usesLeaseFile() {

@@ -21,7 +21,7 @@ interface ExecutorProvider {
 
   /** Returns how long {@code evenkeel run} may take to start before it counts as hung. */
   default Duration startTimeout() {
-    return Duration.ofSeconds(20);
+    return Duration.ofMinutes(1);
   }
 
   /** Returns whether the lease is kept in a {@link LeaseFile}. */
