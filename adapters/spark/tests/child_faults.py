@@ -14,6 +14,7 @@ unreliable_command()  # The working directory is on the class path, so the alloc
 sc = start({"executor.instances": 2})
 ids = running(sc, 2)
 # Simulated pods never register, so this job ends only if it is aborted.
+threading.excepthook = lambda _: None  # the final stop cancels it
 job = threading.Thread(target=sc.range(1, numSlices=1).count, daemon=True)
 job.start()
 

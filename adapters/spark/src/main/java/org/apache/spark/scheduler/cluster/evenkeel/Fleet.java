@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkException;
@@ -279,11 +280,11 @@ final class Fleet {
     return child.send(method, path, body, QUERY_TIMEOUT);
   }
 
-  /** Calls the control API until a process has accepted or refused the request, or the fleet stops. */
-  JsonNode deliver(String method, String path, JsonNode body) throws IOException, InterruptedException {
+  /** Calls the control API until a process has accepted or refused the request, or the fleet stops. Each attempt gets a new body. */
+  JsonNode deliver(String method, String path, Supplier<JsonNode> body) throws IOException, InterruptedException {
     while (true) {
       try {
-        return child.send(method, path, body, UPDATE_TIMEOUT);
+        return child.send(method, path, body.get(), UPDATE_TIMEOUT);
       } catch (IOException e) {
         int status = e instanceof ApiException ? ((ApiException) e).status : HttpURLConnection.HTTP_UNAVAILABLE;
         if (isStopping() || (status != HttpURLConnection.HTTP_UNAVAILABLE && status != HttpURLConnection.HTTP_GONE)) {

@@ -104,7 +104,7 @@ final class FleetManager implements Fleet.Driver {
    * the queued requests and fails instead of waiting.
    */
   JsonNode call(String method, String path, JsonNode body) throws IOException, InterruptedException {
-    return requests.isCurrentThread() ? fleet.deliver(method, path, body) : fleet.call(method, path, body);
+    return requests.isCurrentThread() ? fleet.deliver(method, path, () -> body) : fleet.call(method, path, body);
   }
 
   @Override
@@ -171,9 +171,10 @@ final class FleetManager implements Fleet.Driver {
 
   /** Sends the group's current target, with this definition unless it is empty. */
   private void send(Group group, ObjectNode spec) throws IOException, InterruptedException {
-    int target = group.target;
-    fleet.deliver("PUT", "/v1/groups/" + group.name(), spec.deepCopy().put("target", target));
-    sentTargets.put(group, target);
+    ObjectNode body = spec.deepCopy();
+    // The target may change while Evenkeel is unavailable, and an outdated one would create pods that Spark doesn't want.
+    fleet.deliver("PUT", "/v1/groups/" + group.name(), () -> body.put("target", group.target));
+    sentTargets.put(group, body.path("target").asInt());
   }
 
   /** Rebuilds the definition of every group, after a change of the Spark settings. */

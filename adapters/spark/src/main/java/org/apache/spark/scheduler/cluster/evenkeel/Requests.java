@@ -60,7 +60,7 @@ final class Requests {
   void post(String path, JsonNode body) {
     submit(() -> {
       try {
-        fleet.deliver("POST", path, body);
+        fleet.deliver("POST", path, () -> body);
       } catch (IOException e) {
         LOG.debug("{} {}: {}", path, body, e.getMessage());
       }
