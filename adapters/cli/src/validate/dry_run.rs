@@ -356,7 +356,7 @@ mod tests {
         for (lease, description) in [
             (Ok(None), "no controller is managing it"),
             (
-                Err(Failure::Forbidden),
+                Err(evenkeel::core::input::Failure::Forbidden),
                 "cannot read the lease holder: access is forbidden (RBAC)",
             ),
         ] {
