@@ -16,6 +16,12 @@ template.write_text(json.dumps({"apiVersion": "v1", "kind": "Pod", "spec": {"nod
 SETTINGS = {"kubernetes.executor.podTemplateFile": template, "evenkeel.command": unreliable_command(), "authenticate": "true"}
 
 
+def timed_stop(sc):
+    began = time.monotonic()
+    sc.stop()
+    return time.monotonic() - began
+
+
 def check_stop(disturb=lambda pid: None, kept=0, **settings):
     sc = start({**SETTINGS, **settings})
     wait_until(lambda: pods(sc))
@@ -27,14 +33,20 @@ def check_stop(disturb=lambda pid: None, kept=0, **settings):
         if file.is_file():
             assert not any(text.encode() in file.read_bytes() for text in (secret, token, "current-context")), file
     disturb(pid)
-    began = time.monotonic()
-    sc.stop()
-    assert (seconds := time.monotonic() - began) < 6, seconds
+    assert (seconds := timed_stop(sc)) < SPARK_SECONDS + 4, (seconds, SPARK_SECONDS)
     assert not Path(f"/proc/{pid}").exists() and not directory.exists()
     held = [link for link in Path(f"/proc/{os.getppid()}/fd").iterdir() if "/evenkeel" in os.path.realpath(link).rpartition(".tmp")[0]]
     assert not held, held
     assert len(pods(sc)) == kept and not objects(sc, "pvc")
 
+
+HANGS.touch()
+sc = start({**SETTINGS, **on_demand_claim("data")})
+assert not is_evenkeel_in_charge(sc)
+wait_until(lambda: pods(sc))
+SPARK_SECONDS = timed_stop(sc)
+HANGS.unlink()
+print("Spark's allocator took over from a process that hung at startup")
 
 check_stop(**on_demand_claim("data"), **{"kubernetes.driver.ownPersistentVolumeClaim": "false"})
 print("the stop did not wait for terminating pods, and deleted their claims")
@@ -45,13 +57,6 @@ print("the stop did not wait for a hung process")
 check_stop(lambda pid: (FAILS.touch(), os.kill(pid, signal.SIGKILL)))
 FAILS.unlink()
 print("the stop needed no process")
-
-HANGS.touch()
-with start(SETTINGS) as sc:
-    assert not is_evenkeel_in_charge(sc)
-    wait_until(lambda: pods(sc))
-HANGS.unlink()
-print("Spark's allocator took over from a process that hung at startup")
 
 check_stop(kept=1, **{"kubernetes.executor.deleteOnTermination": "false"})
 print("the process also ended when the pods were kept")
