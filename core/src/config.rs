@@ -51,8 +51,7 @@ impl Config {
 
     /// Returns whether this is the config of a flight record that predates `rules_version`. Under
     /// those rules, every rejected create is a failure and is replaced immediately, a hold ends with
-    /// all its creates at once, only a rollout ends a quota hold early, and any exit code counts
-    /// against a node.
+    /// all its creates at once, and only a rollout ends a quota hold early.
     pub(crate) fn has_original_rules(&self) -> bool {
         self.rules_version == 0
     }
@@ -158,7 +157,7 @@ pub struct ScaleUpConfig {
     /// the pod is replaced (GROW-7). `None` keeps them for their full duration.
     #[serde(default)]
     pub avoided_node_timeout: Option<Span>,
-    /// Exit codes that never count against a node, even during startup (GROW-7).
+    /// Exit codes that mean the application's own error, and do not count against a node (GROW-7).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub application_exit_codes: Vec<i32>,
 }

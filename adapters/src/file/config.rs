@@ -56,7 +56,7 @@ keys! {
         avoid_nodes: AvoidNodesKey => growing.avoid_nodes | "GROW-7" | "a map, or `never`" | "" | "",
         /// Node exclusions are lifted once they have left a pod unschedulable for this long.
         avoided_node_timeout: OrNever => growing.avoided_node_timeout | "GROW-7" | "OR_NEVER" | "`5s`" | "3m",
-        /// Exit codes that never count against a node, even during startup.
+        /// Exit codes that mean the application's own error, and don't count against a node.
         application_exit_codes: Vec<i32> => growing.application_exit_codes | "GROW-7" | "a list of whole numbers" | "`[]`" | "[52]",
         /// Scale-down deletes no pending pod younger than this, unless it is queued.
         pending_protection: Duration => shrinking.pending_protection | "SHRINK-1" | "DURATION" | "`60s`" | "30s",

@@ -156,7 +156,7 @@ impl<S: Scope> Reducer<'_, S> {
         let Some((node, avoid)) = node.zip(self.config.growing.avoid_nodes) else {
             return false;
         };
-        let failed = cause.is_failure() && !self.is_application_error(executor, cause);
+        let failed = cause.is_failure() && !self.is_application_error(cause);
         let termination_reason = executor.termination_reason.as_ref();
         let refused = termination_reason.is_some_and(|termination_reason| {
             let evidence = &termination_reason.evidence;
@@ -170,15 +170,13 @@ impl<S: Scope> Reducer<'_, S> {
         false
     }
 
-    /// GROW-7: returns whether the failure would have happened on any node. An executor that has
-    /// started successfully has shown that its node works.
-    fn is_application_error(&self, executor: &Executor, cause: &Cause) -> bool {
+    /// GROW-7: returns whether the failure would have happened on any node.
+    fn is_application_error(&self, cause: &Cause) -> bool {
         match cause {
             Cause::OomKilled => true,
-            Cause::AppFailed { exit_code } if !self.config.has_original_rules() => {
-                let codes = &self.config.growing.application_exit_codes;
-                executor.was_healthy || exit_code.is_some_and(|code| codes.contains(&code))
-            }
+            Cause::AppFailed {
+                exit_code: Some(code),
+            } => self.config.growing.application_exit_codes.contains(code),
             _ => false,
         }
     }

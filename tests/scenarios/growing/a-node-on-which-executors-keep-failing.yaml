@@ -1,10 +1,10 @@
-scenario: a node on which three executors failed to start while other nodes are healthy gets no new executors for half an hour
+scenario: a node on which three executors failed while other nodes are healthy gets no new executors for half an hour
 about: GROW-7; the fourth is made for others, and so is all that comes until the time is over
 config: {avoid_nodes: {after: 3, within: 10m, lasts: 30m}, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 3}}
 steps:
 - pods: {1: {running: {node: good}}, 2: {running: {node: well}}, 3: {running: {node: bad}}}
-- engine: {registered: [1, 2]}
+- engine: {registered: [1, 2, 3]}
 - pods: {3: {failed: {node: bad}}}
 - pods: {4: {running: {node: bad}}}
 - pods: {4: {failed: {node: bad}}}
