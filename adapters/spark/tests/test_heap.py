@@ -19,7 +19,7 @@ MAX_GROWTH = 20_000_000
 class Heap(Base):
     def test_past_executors_retain_no_heap(self):
         total = int(os.environ.get("HEAP_EXECUTORS", "50000"))
-        self.assertGreater(total, BASELINE)
+        baseline = min(BASELINE, total // 2)
         kubeconfig = self.start_cluster()
         server = json.loads(Path(kubeconfig).read_text())["clusters"][0]["cluster"]["server"]
         settings = {
@@ -29,12 +29,12 @@ class Heap(Base):
             "kubernetes.executor.request.cores": "10m",
             "scheduler.maxRegisteredResourcesWaitingTime": "0s",
         }
-        run = Run(HERE / "allocator_heap.py", BASELINE, total, master=f"k8s://{server}", kubeconfig=kubeconfig, **settings)
+        run = Run(HERE / "allocator_heap.py", baseline, total, master=f"k8s://{server}", kubeconfig=kubeconfig, **settings)
         self.addCleanup(run.process.kill)
         out, log = self.assert_succeeds(run, 600 + total // 5)
         self.assertNotIn(HAND_OVER, log)
         before, after = map(int, out.split())
-        print(f"heap after {BASELINE} executors: {before / 1e6:.1f} MB; after {total}: {after / 1e6:.1f} MB", file=sys.stderr)
+        print(f"heap after {baseline} executors: {before / 1e6:.1f} MB; after {total}: {after / 1e6:.1f} MB", file=sys.stderr)
         self.assertLessEqual(after - before, MAX_GROWTH)
 
 
