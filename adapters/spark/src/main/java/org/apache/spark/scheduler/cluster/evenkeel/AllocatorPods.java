@@ -21,6 +21,7 @@ final class AllocatorPods implements ExecutorProvider {
   private static final String ALLOCATION = "spark.kubernetes.allocation.";
   /** A reused claim may belong to a zone in which its pod cannot start. Only the start timeout then tries another claim. */
   private static final Duration START_TIMEOUT_WITH_CLAIMS = Duration.ofMinutes(10);
+  /** With a literal {@code never}, Evenkeel would warn about keys of the fleet file, which a Spark user cannot set. */
   private static final Duration NEVER = Duration.ofDays(365);
   /** After this time, Evenkeel stops waiting for a write in any case (SEE-5). */
   private static final int MAX_REQUEST_TIMEOUT_MS = 300_000;
@@ -127,16 +128,11 @@ final class AllocatorPods implements ExecutorProvider {
     if (start == null && reusesClaims() && defaultTemplate.claims() != null) {
       start = max(START_TIMEOUT_WITH_CLAIMS, Duration.ofMillis(conf.getTimeAsMs(ALLOCATION + "executor.timeout", "0")));
     }
-    boolean hasStartTimeout = start != null && !start.isZero();
     Duration containerError = policies.containerErrorTimeout;
-    // Evenkeel warns about a start timeout that is shorter than these two, and about having neither timeout.
-    String startTimeout = hasStartTimeout ? format(max(start, max(containerError, pendingProtection()))) : "never";
-    config.put("start_timeout", startTimeout).put("register_timeout", startTimeout);
-    if (containerError.isZero()) {
-      config.put("container_error_timeout", hasStartTimeout ? "never" : format(NEVER));
-    } else {
-      config.put("container_error_timeout", format(containerError));
-    }
+    // Evenkeel warns about a start timeout that is shorter than these two.
+    String startTimeout = format(max(start == null || start.isZero() ? NEVER : start, max(containerError, pendingProtection())));
+    config.put("start_timeout", startTimeout).put("register_timeout", startTimeout)
+        .put("container_error_timeout", containerError.isZero() ? "never" : format(containerError));
     if (isPollingEnabled) {
       config.put("relist_every", conf.getTimeAsMs("spark.kubernetes.executor.apiPollingInterval", "30s") + "ms");
     }
@@ -178,7 +174,7 @@ final class AllocatorPods implements ExecutorProvider {
     return duration.toMillis() + "ms";
   }
 
-  /** Builds the profile's pod anew. If that fails, an earlier pod of the profile stays in use. */
+  /** Rebuilds the profile's pod. If that fails, an earlier pod of the profile stays in use. */
   @Override
   public ObjectNode group(ResourceProfile profile) throws SparkException, IOException {
     if (built.containsKey(profile)) {
@@ -189,7 +185,7 @@ final class AllocatorPods implements ExecutorProvider {
     return group(built.get(profile));
   }
 
-  /** Builds the pods of all profiles anew, and returns whether any has changed. */
+  /** Rebuilds the pods of all profiles, and returns whether any has changed. */
   boolean rebuild() {
     boolean hasChanged = false;
     for (ResourceProfile profile : built.keySet()) {

@@ -37,7 +37,7 @@ final class ExecutorLoss {
   /** The name of the cause, such as {@code evicted}. */
   final String cause;
   /**
-   * What happened, including the cluster's message but never the executor's output. From 4.2, Spark's Kubernetes backend
+   * The cause in words, including the cluster's message but never the executor's output. From 4.2, Spark's Kubernetes backend
    * enters its recovery mode if a loss reason contains "OOM".
    */
   final String description;

@@ -6,7 +6,7 @@ import java.util.Map;
 
 /** Remembers which executors are lost, in one bit each, and the reasons for the most recent ones. */
 final class LostExecutors {
-  /** Matches the number of dead executors that Spark's UI shows by default, with a wide margin. */
+  /** Ten times the number of dead executors that the Spark UI shows by default. */
   private static final int MAX_REASONS = 1000;
 
   private final BitSet numbers = new BitSet();

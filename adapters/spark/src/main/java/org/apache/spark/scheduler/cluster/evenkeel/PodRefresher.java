@@ -12,7 +12,7 @@ import org.apache.spark.util.ThreadUtils;
 
 /**
  * Passes an edited pod template, or a feature step's new output, on to new executors. Spark's allocator builds each pod
- * anew, whereas Evenkeel creates pods from one template per profile.
+ * separately, whereas Evenkeel creates pods from one template per profile.
  */
 final class PodRefresher {
   private static final String TEMPLATE_FILE = "spark.kubernetes.executor.podTemplateFile";
