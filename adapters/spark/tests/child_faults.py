@@ -32,8 +32,9 @@ print("SIGTERM left the executors running")
 
 os.kill(evenkeel_pid(sc), signal.SIGSTOP)
 request(3)
-assert ids < (ids := running(sc, 3))
-print("a hung process was replaced, and the target that was set meanwhile applied")
+kept, ids = ids, running(sc, 3)
+assert kept < ids
+print("a hung process was replaced, and the target that was set during the hang applied")
 
 FAILS.touch()
 os.kill(evenkeel_pid(sc), signal.SIGKILL)
@@ -56,7 +57,8 @@ pid = evenkeel_pid(sc)
 shutil.rmtree(lease_file(sc).parent)
 wait_until(lease_file(sc).exists)
 delete(sc, ids)
-assert max(ids) < min(ids := running(sc, 4))
+used, ids = ids, running(sc, 4)
+assert max(used) < min(ids)
 assert evenkeel_pid(sc) == pid
 print("the running process restored its directory")
 
@@ -69,7 +71,8 @@ for lost in [directory, *directory.parent.glob("evenkeel-bin*")]:
 delete(sc, ids)
 time.sleep(3)
 FAILS.unlink()
-assert max(ids) < min(ids := running(sc, 4))
+used, ids = ids, running(sc, 4)
+assert max(used) < min(ids)
 print("a new process reused no id although its directory, its binary and all pods were gone")
 
 directory = lease_file(sc).parent

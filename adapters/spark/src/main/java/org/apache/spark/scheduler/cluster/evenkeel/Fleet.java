@@ -299,7 +299,7 @@ final class Fleet {
     return stopping || ended;
   }
 
-  /** Starts to delete all executors. A process that dies or hangs meanwhile is restarted to complete that. */
+  /** Starts to delete all executors. A process that dies or hangs during that is restarted to complete it. */
   void beginShutdown() {
     stopping = true;
     requestShutdown();

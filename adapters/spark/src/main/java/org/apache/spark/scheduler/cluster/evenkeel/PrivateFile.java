@@ -70,7 +70,7 @@ final class PrivateFile implements AutoCloseable {
   private static boolean pointsTo(Path link, Path file) {
     try {
       return Files.readSymbolicLink(link).equals(file);
-    } catch (IOException closedMeanwhile) {
+    } catch (IOException alreadyClosed) {
       return false;
     }
   }
