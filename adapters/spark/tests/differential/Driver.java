@@ -127,6 +127,7 @@ public final class Driver extends SparkListener {
     } catch (Exception e) {
       error = e.toString();
     }
+    emit("recovery mode", context.sc().conf().getBoolean("spark.kubernetes.allocation.recoveryMode.enabled", false));
     emit("job ended", name, error);
   }
 

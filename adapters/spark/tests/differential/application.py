@@ -58,6 +58,7 @@ class Observation:
     stuck: str | None = None
     # The healthy executors that the driver has stopped or deleted.
     released: int = 0
+    entered_recovery_mode: bool = False
     # Since the application started: the executors that have exited with an error, after and before their registration.
     crashes: int = 0
     failed_starts: int = 0
@@ -80,6 +81,7 @@ class Application:
         self.is_ending = False
         self.exit_code: int | None = None
         self._jobs: list[Job] = []
+        self._is_in_recovery_mode = False
         self._started = time.monotonic()
         self._changed = threading.Condition()
         self.proxy = Proxy(namespace.server.port)
@@ -214,9 +216,14 @@ class Application:
                     self.trace(f"task {task} of job {job} running on executor {executor}")
                 case "task lost", task, charged, reason:
                     for job in self._jobs:
-                        if task in job.attempts:
+                        if task in job.attempts and (charged or job.attempts[task] in self.kubelet.victims):
                             job.charged.append(charged)
+                        else:
+                            job.attempts.pop(task, None)  # if the driver has stopped the executor, `released` counts that
                     self.trace(f"task {task} lost, {'charged' if charged else 'not charged'}: {summary(reason.partition('Reason:')[2])}")
+                case "recovery mode", enabled:
+                    self.observation.entered_recovery_mode |= enabled and not self._is_in_recovery_mode
+                    self._is_in_recovery_mode = enabled
                 case "job ended", job, error:
                     self._jobs[int(job)].error = summary(error)
                     self.trace(f"job {job} {'failed: ' + summary(error) if error else 'succeeded'}")

@@ -11,7 +11,9 @@ FREE_LOSSES = {"memory pressure", "full node disk", "node shutdown", "node loss"
 
 FREE_ATTEMPTS = "free attempts"
 UNCOUNTED_FAILURES = "uncounted failures"
+RECOVERY_MODE = "recovery mode"
 QUOTES = {
+    RECOVERY_MODE: ["When that mode begins, Evenkeel replaces the pods that it has just created"],
     FREE_ATTEMPTS: ["by a node-pressure eviction", "a shutdown", "the node's removal", f"at most {EXTRA_ATTEMPTS} extra attempts"],
     UNCOUNTED_FAILURES: [
         "its driver may keep waiting where Spark's exits with 11",

@@ -11,7 +11,14 @@ from typing import Any
 
 HOME = Path(os.environ["SPARK_HOME"])
 JAR = Path(os.environ.get("EVENKEEL_JAR", Path(__file__).parents[2] / "target/evenkeel-spark.jar"))
-JAVA_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Xmn128m"
+JAVA = Path(os.environ["JAVA_HOME"], "bin/java") if "JAVA_HOME" in os.environ else "java"
+OPEN_PACKAGES = "java.io java.lang java.lang.invoke java.lang.reflect java.net java.nio java.util jdk.internal.ref sun.nio.ch"
+JAVA_OPTIONS = [
+    *(f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in OPEN_PACKAGES.split()),
+    # These make a short run cheaper.
+    *("-Xmx512m", "-Xmn128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"),
+    *("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"),
+]
 COMMAND_TIMEOUT = 300
 
 
@@ -30,14 +37,13 @@ class Driver:
         self.on_event: Callable[..., None] = lambda *_: None
         self._results: queue.SimpleQueue[str] = queue.SimpleQueue()
         self._lock = threading.Lock()
-        options = ["--master", "local", "--driver-memory", "512m", "--driver-java-options", JAVA_OPTIONS]
-        options += ["--driver-class-path", f"{JAR}:{classes}", "--class", "Driver", "spark-internal"]
+        command = [JAVA, *JAVA_OPTIONS, "-cp", f"{HOME}/jars/*:{JAR}:{classes}", "Driver"]
         # The settings name the API server. The user's kubeconfig and proxy must not apply.
         env = {key: value for key, value in os.environ.items() if not key.lower().endswith("_proxy")}
         env |= {"KUBECONFIG": str(log.with_name("no-kubeconfig")), "SPARK_LOCAL_IP": "127.0.0.1"}
         with log.open("a") as file:
             pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": file}
-            self.process = subprocess.Popen([HOME / "bin/spark-submit", *options], cwd=log.parent, env=env, text=True, **pipes)
+            self.process = subprocess.Popen(command, cwd=log.parent, env=env, text=True, **pipes)
         self._reader = threading.Thread(target=self._read_events, daemon=True)
         self._reader.start()
 

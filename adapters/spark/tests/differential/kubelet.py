@@ -20,7 +20,8 @@ from differential.losses import Loss
 
 FAILED_START = Loss("failed start", 1)
 SIGTERM = Loss("SIGTERM", 143)
-# How long a JVM runs before it fails to reach the driver.
+# How long a JVM runs before it registers, and before it fails to reach the driver.
+START_SECONDS = 0.5
 FAILED_START_SECONDS = 2
 
 
@@ -45,6 +46,8 @@ class Kubelet:
     def __init__(self, namespace: Namespace, driver: Driver, trace: Callable[[str], None]) -> None:
         self.pods: dict[str, Pod] = {}
         self.highest_id = 0
+        # The executors that were passed to `lose`.
+        self.victims: set[str] = set()
         # The totals behind the fields of `Observation`.
         self.crashes = 0
         self.failed_starts = 0
@@ -148,6 +151,10 @@ class Kubelet:
             pod.is_doomed = True
             self._after(FAILED_START_SECONDS, self._exit, executor, FAILED_START)
         else:
+            self._after(START_SECONDS, self._register, executor)
+
+    def _register(self, executor: str) -> None:
+        if (pod := self.pods.get(executor)) and not (pod.has_exited or pod.is_terminating):
             self._driver.call("start executor", executor, pod.node)
 
     def _resume_pulls(self) -> None:
@@ -159,6 +166,7 @@ class Kubelet:
     def _lose(self, executor: str, loss: Loss) -> None:
         pod = self.pods[executor]
         pod.is_doomed = True
+        self.victims.add(executor)
         self._trace(f"FAULT: executor {executor}: {loss}")
         if loss.is_deletion:
             if loss.disruption:

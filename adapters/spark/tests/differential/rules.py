@@ -102,7 +102,11 @@ class Comparison:
     def _compare_pods(self) -> None:
         if self.spark.exit_code is not None or self.evenkeel.exit_code is not None:
             return
-        if self.evenkeel.released > max(self.spark.released, getattr(self.step, "extra", 0)):
+        extra = getattr(self.step, "extra", 0)
+        surplus = self.evenkeel.released - max(self.spark.released, extra)
+        if self.evenkeel.entered_recovery_mode and 0 < surplus <= getattr(self.step, "lost", 1) + extra:
+            self.documented.add(documented.RECOVERY_MODE)
+        elif surplus > 0:
             self.violations.append(f"undocumented: {self.evenkeel.released} executors were stopped, under Spark {self.spark.released}")
 
 
