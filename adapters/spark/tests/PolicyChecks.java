@@ -74,8 +74,8 @@ public final class PolicyChecks {
     for (String notice : List.of(crash(52, ""), crash(137, ""), "'cause': 'oom_killed'")) {
       assertContains(true, "OOM", loss(notice).reasonForAllocator(0, 3).message());
     }
-    assertContains(false, "OOM", loss(EVICTION).reasonForAllocator(1, 3).message());
-    assertContains(true, "OOM", loss(EVICTION).reasonForAllocator(2, 3).message());
+    assertContains(false, "OOM", loss(EVICTION).reasonForAllocator(3, 3).message());
+    assertContains(true, "OOM", loss(EVICTION).reasonForAllocator(4, 3).message());
   }
 
   static void testOutputIsRedacted() {

@@ -141,7 +141,7 @@ final class ExecutorLoss {
     }
     boolean isCharged = nodeLosses > maxFreeRetries;
     // A task that is evicted repeatedly may itself exhaust the node's memory, so let Spark enter its recovery mode.
-    boolean mayBeOom = end.equals("node_pressure") && exitCode == SIGKILL_CODE && (nodeLosses > 1 || isCharged);
+    boolean mayBeOom = end.equals("node_pressure") && exitCode == SIGKILL_CODE && isCharged;
     return reason(isCharged, description + (mayBeOom ? POSSIBLE_OOM : "")
         + (isCharged ? "; a task has used up " + Policies.MAX_FREE_RETRIES + " (" + maxFreeRetries + ")" : ""));
   }
