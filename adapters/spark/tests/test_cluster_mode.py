@@ -7,6 +7,7 @@ kubeflow/build.sh. If DRIVER_LOGS is set, the drivers' logs are saved in that di
 uses pre_stop.sh.
 """
 
+import contextlib
 import json
 import os
 import re
@@ -146,11 +147,11 @@ class Decommissioning(Case):
             logs = [self.follow_log(app, pod) for pod in (evicted, deleted)]
 
             app.evict(evicted)
-            app.wait_until("the evicted executor has the signal", lambda: "SIGNAL PWR" in logs[0].read_text())
+            self.wait_for_decommissioning(app, evicted, logs[0])
             # An executor gives up its shuffle data if it has no peer.
             app.wait_until("a replacement has registered", lambda: "BlockManagerId(3, " in app.kubectl("logs", app.driver))
             app.kubectl("delete", "pod", deleted["metadata"]["name"], "--wait=false")
-            app.wait_until("the deleted executor has the signal", lambda: "SIGNAL PWR" in logs[1].read_text())
+            self.wait_for_decommissioning(app, deleted, logs[1])
             app.gate.open()
 
             phase, log = app.wait_for_exit()
@@ -161,6 +162,16 @@ class Decommissioning(Case):
                 self.assertRegex(executor_log.read_text(), "authentication enabled")
                 self.assertRegex(executor_log.read_text(), "Finished decommissioning")
             self.check_cleanup(app)
+
+    def wait_for_decommissioning(self, app, pod, log):
+        """Spark does not log the script's signal, so this looks for the script among the pod's processes."""
+
+        def script_runs():
+            with contextlib.suppress(OSError):  # a process has just exited
+                return any(b"decom.sh" in Path(f"/proc/{pid}/cmdline").read_bytes() for pid in app.processes(pod))
+
+        app.wait_until("the preStop script runs", script_runs)
+        app.wait_until("the executor is decommissioning", lambda: "Decommission executor" in log.read_text())
 
     def follow_log(self, app, pod):
         """Copies the pod's log into a file that outlives the pod, and returns its path."""
