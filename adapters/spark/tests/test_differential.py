@@ -23,7 +23,8 @@ from differential.runner import Runner
 from differential.sequences import Sequence, generate
 from differential.steps import LoseTask
 
-DEFAULT_SEEDS = "1 2 3"
+# Between them: denials, a quota, taken names, an outage, full pools, endless evictions, crashes and failed starts.
+DEFAULT_SEEDS = "3 4 16"
 
 
 def parse_seeds(text):
