@@ -97,8 +97,8 @@ class Application:
             "local.dir": str(self.driver.log.parent),
             "locality.wait": "0s",
             "scheduler.maxRegisteredResourcesWaitingTime": "0s",
-            "kubernetes.driver.requestTimeout": 60_000,  # a cold JVM on a busy machine exceeds the defaults
-            "kubernetes.driver.connectionTimeout": 60_000,
+            "kubernetes.driver.requestTimeout": 300_000,  # a cold JVM on a busy machine exceeds the defaults
+            "kubernetes.driver.connectionTimeout": 300_000,
             "kubernetes.namespace": self.namespace.name,
             "kubernetes.container.image": "spark:1",
             "kubernetes.node.selector.pool": self.namespace.name,

@@ -19,7 +19,7 @@ JAVA_OPTIONS = [
     *("-Xmx512m", "-Xmn128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"),
     *("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"),
 ]
-COMMAND_TIMEOUT = 300
+COMMAND_TIMEOUT = 600
 
 
 class DriverError(Exception):

@@ -122,9 +122,15 @@ class FailUntilExit:
                 for executor in app.oldest_executors():
                     app.kubelet.lose(executor, DELETIONS[0])
                 app.submit(app.settings.executors + self.extra)
-                app.wait_until(lambda: False, "the driver's exit", 2 * PATIENCE)
+                app.wait_until(lambda: self._is_exit_certain(app), "the failure limit", 2 * PATIENCE)
         finally:
             app.observation.survived = time.monotonic() - started
+        app.wait_until(lambda: False, "the driver's exit")
+
+    @staticmethod
+    def _is_exit_certain(app: Application) -> bool:
+        """Spark counts every crash and failed start, so the last one decides its exit, however late a busy driver notices it."""
+        return not app.uses_evenkeel and app.kubelet.crashes + app.kubelet.failed_starts > app.settings.max_executor_failures
 
 
 Step = LoseTask | Shortage | FailUntilExit
