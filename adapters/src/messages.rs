@@ -117,11 +117,11 @@ pub fn action(action: &Action) -> String {
 }
 
 /// Describes an unsuccessful outcome. Returns `None` for a successful one.
-pub fn trouble(outcome: &input::Outcome) -> Option<String> {
+pub fn outcome_warning(outcome: &input::Outcome) -> Option<String> {
     outcome_error(&outcome.clone().into())
 }
 
-/// Like [`trouble`], for the extensible type.
+/// Like [`outcome_warning`], for the extensible type.
 pub(crate) fn outcome_error(outcome: &Outcome) -> Option<String> {
     Some(match outcome {
         Outcome::Done { .. } | Outcome::Absent => return None,
@@ -135,6 +135,10 @@ pub(crate) fn outcome_error(outcome: &Outcome) -> Option<String> {
         other => format!("{other:?}"),
     })
 }
+
+#[deprecated = "renamed to `outcome_warning`"]
+#[doc(hidden)]
+pub use outcome_warning as trouble;
 
 fn refusal(refusal: &Refusal) -> String {
     match refusal {

@@ -79,7 +79,7 @@ impl<W: Write + Send> RunView for Json<W> {
             Event::Action { id, action } => {
                 self.write_event("action", now, to_json::action(*id, action))
             }
-            Event::Answer { id, outcome } => match messages::trouble(outcome) {
+            Event::Answer { id, outcome } => match messages::outcome_warning(outcome) {
                 Some(warning) => {
                     self.write_event("answer", now, json!({"id": id.0, "trouble": warning}))
                 }

@@ -107,7 +107,7 @@ impl<W: Write + Send> RunView for Lines<W> {
             }
             Event::Answer { id, outcome } => {
                 let action = self.in_flight.remove(id).unwrap_or_default();
-                let Some(warning) = messages::trouble(outcome) else {
+                let Some(warning) = messages::outcome_warning(outcome) else {
                     return Ok(());
                 };
                 format!("{action}: {warning}")

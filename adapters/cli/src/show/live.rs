@@ -219,7 +219,7 @@ impl RunView for Live {
             }
             Event::Answer { id, outcome } => {
                 let action = self.in_flight.remove(id).unwrap_or_default();
-                if let Some(warning) = messages::trouble(outcome) {
+                if let Some(warning) = messages::outcome_warning(outcome) {
                     self.push(format!("{action}: {warning}"), BAD);
                 }
             }
