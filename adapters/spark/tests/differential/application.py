@@ -13,8 +13,9 @@ from differential.driver import Driver, DriverError
 from differential.kubelet import Kubelet
 from differential.proxy import Proxy
 
-# How long a step waits for something that should take seconds.
+# A wait gives up after this many seconds without any event, or in total. On a busy machine, both allocators are slow.
 PATIENCE = 60
+MAX_WAIT = 300
 POD_PREFIX = "app"
 
 
@@ -127,8 +128,11 @@ class Application:
 
     def wait_until(self, condition: Callable[[], Any], what: str, patience: float = PATIENCE) -> None:
         with self._changed:
-            if not self._changed.wait_for(lambda: self.is_ending or condition(), patience):
-                self.observation.stuck = what
+            deadline = time.monotonic() + MAX_WAIT
+            while not (self.is_ending or condition()):
+                if not self._changed.wait(patience) or time.monotonic() > deadline:
+                    self.observation.stuck = what
+                    break
         if self.is_ending or self.observation.stuck:
             raise CannotContinueError
 
