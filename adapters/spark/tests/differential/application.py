@@ -14,7 +14,7 @@ from differential.kubelet import Kubelet
 from differential.proxy import Proxy
 
 # A wait gives up after this many seconds without any event, or in total. On a busy machine, both allocators are slow.
-PATIENCE = 60
+IDLE_TIMEOUT = 60
 MAX_WAIT = 300
 POD_PREFIX = "app"
 
@@ -111,7 +111,7 @@ class Application:
         }
         self.driver.call("start application", {f"spark.{key}": value for key, value in settings.items()})
         # The first job loads many classes, which must not count as the allocator's time.
-        self.finish(self.occupy(self.submit(self.settings.executors), self.settings.executors, "start", patience=3 * PATIENCE))
+        self.finish(self.occupy(self.submit(self.settings.executors), self.settings.executors, "start", idle_timeout=3 * IDLE_TIMEOUT))
 
     def close(self) -> None:
         self.driver.on_event = lambda *_: None
@@ -126,11 +126,11 @@ class Application:
             self.events.append(f"{time.monotonic() - self._started:6.1f} {event}")
             self._changed.notify_all()
 
-    def wait_until(self, condition: Callable[[], Any], what: str, patience: float = PATIENCE) -> None:
+    def wait_until(self, condition: Callable[[], Any], what: str, idle_timeout: float = IDLE_TIMEOUT) -> None:
         with self._changed:
             deadline = time.monotonic() + MAX_WAIT
             while not (self.is_ending or condition()):
-                if not self._changed.wait(patience) or time.monotonic() > deadline:
+                if not self._changed.wait(idle_timeout) or time.monotonic() > deadline:
                     self.observation.stuck = what
                     break
         if self.is_ending or self.observation.stuck:
@@ -145,15 +145,15 @@ class Application:
         """Gives the application that long to begin its shutdown, and records its exit code if it does."""
         with self._changed:
             if self._changed.wait_for(lambda: self.is_ending, seconds):
-                assert self._changed.wait_for(lambda: self.exit_code is not None, 2 * PATIENCE), "the driver stopped but did not exit"
+                assert self._changed.wait_for(lambda: self.exit_code is not None, 2 * IDLE_TIMEOUT), "the driver stopped but did not exit"
             self.observation.exit_code = self.exit_code
 
-    def measure(self, occasion: str, condition: Callable[[], Any], patience: float = PATIENCE) -> None:
+    def measure(self, occasion: str, condition: Callable[[], Any], idle_timeout: float = IDLE_TIMEOUT) -> None:
         """Records how long it takes until the condition holds."""
         started = time.monotonic()
         self.trace(f"waiting: {occasion}")
         try:
-            self.wait_until(condition, occasion, patience)
+            self.wait_until(condition, occasion, idle_timeout)
             self.observation.waits[occasion] = time.monotonic() - started
         finally:
             if self.observation.stuck:
@@ -175,9 +175,9 @@ class Application:
         with self._changed:
             return {task: executor for task, executor in job.attempts.items() if executor in self.executors}
 
-    def occupy(self, job: Job, tasks: int, occasion: str, patience: float = PATIENCE) -> Job:
+    def occupy(self, job: Job, tasks: int, occasion: str, idle_timeout: float = IDLE_TIMEOUT) -> Job:
         """Measures the time until that many tasks of the job run at once."""
-        self.measure(occasion, lambda: job.error is not None or len(self.running(job)) >= tasks, patience)
+        self.measure(occasion, lambda: job.error is not None or len(self.running(job)) >= tasks, idle_timeout)
         return job
 
     def finish(self, job: Job) -> None:

@@ -6,7 +6,7 @@ from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from itertools import groupby
 
-from differential.application import PATIENCE, POD_PREFIX, Application
+from differential.application import IDLE_TIMEOUT, POD_PREFIX, Application
 from differential.cluster import DENIALS
 from differential.losses import DELETIONS, Loss
 
@@ -122,7 +122,7 @@ class FailUntilExit:
                 for executor in app.oldest_executors():
                     app.kubelet.lose(executor, DELETIONS[0])
                 app.submit(app.settings.executors + self.extra)
-                app.wait_until(lambda: self._is_exit_certain(app), "the failure limit", 2 * PATIENCE)
+                app.wait_until(lambda: self._is_exit_certain(app), "the failure limit", 2 * IDLE_TIMEOUT)
         finally:
             app.observation.survived = time.monotonic() - started
         app.wait_until(lambda: False, "the driver's exit")
