@@ -55,10 +55,13 @@ pub enum Problem {
 
 /// Defines [`Reason`] from a table. Each row of `same` is a reason that has the name of an
 /// [`Unmet`]. Each row of `added` gives the [`Unmet`] that the reason is reported as, if any.
+///
+/// Programs may cast a reason to an integer, so append new rows. Serde requires `Unknown` to be the
+/// last variant, which is why the numbering skips its value.
 macro_rules! reasons {
     (
         same { $($(#[$same_doc:meta])* $same:ident,)* }
-        added { $($(#[$doc:meta])* $added:ident => $unmet:expr,)* }
+        added { $($(#[$doc:meta])* $added:ident $(= $value:literal)? => $unmet:expr,)* }
     ) => {
         /// The precise reason why a group has not converged. Several reasons can share one
         /// [`Unmet`], and some have none.
@@ -69,10 +72,10 @@ macro_rules! reasons {
         #[non_exhaustive]
         pub enum Reason {
             $($(#[$same_doc])* $same,)*
-            $($(#[$doc])* $added,)*
+            $($(#[$doc])* $added $(= $value)?,)*
             /// A reason that a newer version has sent, and that this version does not know.
             #[serde(other)]
-            Unknown,
+            Unknown = 42,
         }
 
         impl Reason {
@@ -171,8 +174,6 @@ reasons! {
         LabelsChanged => Some(Unmet::NotPermitted),
         /// The server rejects the group's claims as invalid, or a policy forbids them (CLAIM).
         ClaimRejected => Some(Unmet::NotPermitted),
-        /// The server rejects the group's pods, and the next attempt follows shortly (FAIL-3).
-        CreateRejected => Some(Unmet::BackingOff),
         /// The group's creates fail with server errors or time out (GROW-4).
         ServerErrors => Some(Unmet::Throttled),
         /// The fleet's `max_executor_hours` is reached (COST).
@@ -193,5 +194,7 @@ reasons! {
         Terminating => None,
         /// A write to the executor's pod is in flight, or its result has not been observed (SEE-5).
         Updating => None,
+        /// The server rejects the group's pods, and the next attempt follows shortly (FAIL-3).
+        CreateRejected = 43 => Some(Unmet::BackingOff),
     }
 }
