@@ -54,12 +54,27 @@ impl Planner<'_> {
         }
         let groups = self.groups.iter().enumerate();
         for (index, summary) in groups.filter(|(_, summary)| summary.target > 0) {
+            if self.has_nothing_to_roll(summary) {
+                continue;
+            }
             let mut allowance = self.allowance(summary);
             self.finish_replacements(summary, &mut allowance);
             self.release_out_of_service(summary, &mut allowance);
             self.start_replacements(summary, &mut allowance);
             self.check_progress(index, summary);
         }
+    }
+
+    /// Returns whether no step of a rollout can apply to the group, which is the usual case.
+    fn has_nothing_to_roll(&self, summary: &GroupSummary<'_>) -> bool {
+        let (state, candidates) = (summary.state, &summary.state.candidates);
+        summary.rolls.is_empty()
+            && state.tally.outdated == 0
+            && !state.recovering
+            && candidates.outdated.is_empty()
+            && candidates.out_of_service.is_empty()
+            && candidates.fallbacks.is_empty()
+            && self.config.group(summary.group).roll.every.is_none()
     }
 
     /// Returns the group's allowance, after the removals that earlier steps have planned.

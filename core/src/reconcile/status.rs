@@ -52,13 +52,17 @@ impl Shortfalls {
 
 impl Planner<'_> {
     pub(super) fn compute_status(&mut self) {
+        let mut groups_with_reasons = 0;
         for (index, summary) in self.groups.iter().enumerate() {
             let status = self.group_status(index, summary);
+            let reasons = std::mem::take(&mut self.shortfalls[index].reasons);
+            self.store_reasons(summary.group, &reasons);
+            groups_with_reasons += usize::from(!reasons.is_empty());
             self.plan.groups.insert(summary.group.clone(), status);
         }
         self.plan.findings = self.snapshot.findings.all().clone();
-        let exists = |group: &Group| self.plan.groups.contains_key(group);
-        if !self.details.reasons.keys().all(exists) {
+        if self.details.reasons.len() > groups_with_reasons {
+            let exists = |group: &Group| self.plan.groups.contains_key(group);
             Arc::make_mut(self.details)
                 .reasons
                 .retain(|group, _| exists(group));
@@ -74,11 +78,15 @@ impl Planner<'_> {
         let groups = &mut Arc::make_mut(self.details).reasons;
         if reasons.is_empty() {
             groups.remove(group);
-        } else if let Some(stored) = groups.get_mut(group) {
+            return;
+        }
+        let stored = match groups.get_mut(group) {
+            Some(stored) => stored,
+            None => groups.entry(group.clone()).or_default(),
+        };
+        stored.extend(reasons.iter().copied());
+        if stored.len() > reasons.len() {
             stored.retain(|known, _| reasons.iter().any(|(reason, _)| reason == known));
-            stored.extend(reasons.iter().copied());
-        } else {
-            groups.insert(group.clone(), reasons.iter().copied().collect());
         }
     }
 
@@ -116,8 +124,7 @@ impl Planner<'_> {
         if self.shortfalls[index].reasons.is_empty() {
             self.record_shortfall(index, Reason::Updating, tally.open_writes.into(), None);
         }
-        let Shortfalls { reasons, unmet } = std::mem::take(&mut self.shortfalls[index]);
-        self.store_reasons(summary.group, &reasons);
+        let unmet = std::mem::take(&mut self.shortfalls[index].unmet);
         let mut by_class = BTreeMap::new();
         for class in CLASSES
             .into_iter()
