@@ -6,13 +6,16 @@ It uses Tornado's connection class, because `AsyncHTTPClient` can neither pause 
 from __future__ import annotations
 
 import asyncio
+import socket
 import sys
 from collections.abc import AsyncIterator, Awaitable, Mapping
 from contextlib import asynccontextmanager, suppress
+from typing import Any
 
 from tornado.http1connection import HTTP1Connection, HTTP1ConnectionParameters
 from tornado.httputil import HTTPHeaders, HTTPMessageDelegate, RequestStartLine, ResponseStartLine
 from tornado.iostream import IOStream, StreamClosedError
+from tornado.netutil import DefaultLoopResolver
 from tornado.tcpclient import TCPClient
 
 from dask_evenkeel.transport import Transport, error_from_response, with_timeout
@@ -70,6 +73,17 @@ class AsyncResponse(HTTPMessageDelegate):
         return b"".join(chunks)
 
 
+class _Resolver(DefaultLoopResolver):
+    """Resolves IP addresses without the thread pool, which is gone by the time that an `atexit` handler closes a cluster."""
+
+    async def resolve(self, host: str, port: int, family: socket.AddressFamily = socket.AF_UNSPEC) -> list[tuple[int, Any]]:
+        try:
+            found = socket.getaddrinfo(host, port, family, socket.SOCK_STREAM, flags=socket.AI_NUMERICHOST)
+        except socket.gaierror:
+            return await super().resolve(host, port, family)
+        return [(address_family, address) for address_family, _, _, _, address in found]
+
+
 class AsyncTransport(Transport):
     """Sends requests to the control API at one URL, with asyncio."""
 
@@ -94,7 +108,7 @@ class AsyncTransport(Transport):
 
     async def _connect(self) -> HTTP1Connection:
         try:
-            stream = await TCPClient().connect(self.host, self.port, ssl_options=self.tls)
+            stream = await TCPClient(_Resolver()).connect(self.host, self.port, ssl_options=self.tls)
         except StreamClosedError as error:
             # Callers expect the operating system's error, such as `ConnectionRefusedError`.
             raise error.real_error or ConnectionResetError("the connection closed while it was being opened") from None
