@@ -193,7 +193,13 @@ impl ReviewCache {
             return result;
         }
         let Ok(turn) = timeout(TIMEOUT, self.turn_of(address).lock_owned()).await else {
-            return self.last_known(&hash, "too many tokens are waiting to be verified");
+            // A client can fill its own queue, so only a failing API server excuses the review.
+            let reason = "too many tokens are waiting to be verified";
+            let is_server_failing = lock(&self.state).review_error.is_some();
+            return match is_server_failing {
+                true => self.last_known(&hash, reason),
+                false => Err(Rejection::Unavailable(reason.to_owned())),
+            };
         };
         // Concurrent requests with the same token need only one review.
         if let Some(result) = self.cached(&hash) {
@@ -459,6 +465,18 @@ mod tests {
             assert!(harness.reviews() <= max_reviews, "{}", harness.reviews());
             assert!(delay.as_millis() <= max_delay_ms, "{delay:?}");
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn client_cannot_keep_a_revoked_token_by_filling_its_own_queue() {
+        let harness = Harness::new();
+        assert_eq!(harness.verify(&token("first"), 1).await, Ok(()));
+        *lock(&harness.server.uid) = Ok(None);
+        sleep(VALID_TTL).await;
+        let tokens = (0..100).map(|n| token(&format!("forged{n}")));
+        let tokens: Vec<_> = tokens.chain([token("first")]).collect();
+        let results = join_all(tokens.iter().map(|token| harness.verify(token, 1))).await;
+        assert!(matches!(results[100], Err(Rejection::Unavailable(_))));
     }
 
     #[tokio::test(start_paused = true)]
