@@ -5,6 +5,7 @@
 
 use crate::{
     input::Shutdown,
+    service::Service,
     types::{Group, Name, Span},
 };
 use serde::{Deserialize, Serialize};
@@ -51,7 +52,8 @@ impl Config {
 
     /// Returns whether this is the config of a flight record that predates `rules_version`. Under
     /// those rules, every rejected create is a failure and is replaced immediately, a hold ends with
-    /// all its creates at once, and only a rollout ends a quota hold early.
+    /// all its creates at once, only a rollout ends a quota hold early, a backoff outlasts its
+    /// template, and idle workers go before protected pending ones.
     pub(crate) fn has_original_rules(&self) -> bool {
         self.rules_version == 0
     }
@@ -85,6 +87,19 @@ impl Config {
         let group = self.group(group);
         let is_possible = self.engine == EngineMode::Registering && !group.pool;
         group.self_reporting.as_ref().filter(|_| is_possible)
+    }
+
+    /// Returns the group's config as a service, or `None` unless it is one (SERVICE).
+    #[must_use]
+    pub fn service(&self, group: &str) -> Option<&Service> {
+        self.self_reporting(group)?.service.as_ref()
+    }
+
+    /// Whether any group is a service (SERVICE).
+    pub(crate) fn has_service(&self) -> bool {
+        self.groups
+            .keys()
+            .any(|group| self.service(group).is_some())
     }
 
     /// Whether any group has persistent volume claims (CLAIM).
@@ -416,7 +431,7 @@ impl PoolSize {
     }
 }
 
-/// The timeouts of a group whose executors report on themselves (WORK).
+/// The config of a group whose executors report on themselves (WORK).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct SelfReporting {
@@ -425,6 +440,9 @@ pub struct SelfReporting {
     /// A worker that a rollout or a lower target has chosen is deleted after this long, even if it
     /// is busy. `None` waits indefinitely.
     pub busy_timeout: Option<Span>,
+    /// Set if the workers are kept like the pods of a Deployment (SERVICE).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub service: Option<Service>,
 }
 
 impl SelfReporting {
@@ -434,6 +452,7 @@ impl SelfReporting {
         Self {
             report_timeout,
             busy_timeout,
+            service: None,
         }
     }
 }

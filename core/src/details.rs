@@ -184,7 +184,7 @@ reasons! {
         IdsExhausted => Some(Unmet::MaxExecutors),
         /// With `engine: none`, the executor is running, but not yet for `healthy_after` (FAIL-2).
         WarmingUp => Some(Unmet::WaitingForRegistration),
-        /// A rollout waits for the executor's pod, which is not Ready (ROLL).
+        /// A rollout or a service waits for the executor's pod, which is not Ready (ROLL, SERVICE).
         PodNotReady => Some(Unmet::WaitingForRegistration),
         /// The rollout has made no progress for `roll.progress_timeout` (ROLL).
         RolloutStalled => None,

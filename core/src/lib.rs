@@ -26,6 +26,7 @@ pub mod observed;
 pub mod output;
 pub mod plan;
 mod reconcile;
+pub mod service;
 mod snapshot;
 pub mod types;
 pub mod work;

@@ -24,6 +24,12 @@ pub const MAIN_CONTAINER: &str = "kubectl.kubernetes.io/default-container";
 /// another one. It takes precedence over [`MAIN_CONTAINER`].
 pub const MAIN_CONTAINER_OVERRIDE: &str = "evenkeel.dev/main-container";
 
+/// The label that shows whether a service's worker is busy, and records that it has reported
+/// (SERVICE).
+pub const STATE: &str = "evenkeel.dev/state";
+/// The annotation that is `true` on a service's pod if the pod restarts its containers (SERVICE).
+pub const RESTARTS: &str = "evenkeel.dev/restarts-containers";
+
 /// The annotation that marks when a rollout of an unchanged template was requested (ROLL).
 pub const ROLLED: &str = "evenkeel.dev/rolled-at";
 

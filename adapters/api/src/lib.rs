@@ -22,3 +22,4 @@ pub mod status;
 pub mod stored;
 pub mod view;
 pub mod waits;
+mod worker;

@@ -78,6 +78,7 @@ pub fn pod_view(pod: &Pod, fleet: &str, server_now: Timestamp) -> Result<PodView
                 .or(main)
                 .and_then(termination_message)
         });
+    super::worker::complete_view(&mut view, pod);
     Ok(view)
 }
 

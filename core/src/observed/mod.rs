@@ -11,10 +11,12 @@ mod outcome;
 mod pod;
 pub(crate) mod released;
 mod report;
+mod worker;
 
 pub use outcome::{Denial, Error, Outcome, Refusal};
 pub use pod::{Conditions, Listing, PodView, WatchEnd, WatchEvent};
 pub use report::{ClusterMetric, Report, WorkReport, ZoneId};
+pub use worker::{RecordedState, Stopped, WorkerView};
 
 use crate::{
     input::{DesiredChange, EngineReport, LeaseResult},

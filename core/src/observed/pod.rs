@@ -1,6 +1,6 @@
 //! Observations of pods: single views, lists and watch events.
 
-use super::Error;
+use super::{Error, WorkerView};
 use crate::{
     input::{ClaimView, ContainerView, Labels, MemoryView, Phase},
     types::{Name, Revision, Uid},
@@ -54,6 +54,9 @@ pub struct PodView {
     pub claims: Vec<Name>,
     /// `status.message`, or the main container's termination message.
     pub message: Option<Name>,
+    /// The restarts and the recorded state of the pod's worker (SERVICE).
+    #[serde(default, skip_serializing_if = "WorkerView::is_default")]
+    pub worker: WorkerView,
 }
 
 impl PodView {
@@ -79,6 +82,7 @@ impl PodView {
             memory: None,
             claims: Vec::new(),
             message: None,
+            worker: WorkerView::default(),
         }
     }
 }

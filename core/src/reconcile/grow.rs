@@ -101,13 +101,15 @@ impl<'a> Planner<'a> {
                 let claims = demand.supply.as_mut().and_then(ClaimSupply::take);
                 let executor = ExecutorId::new(snapshot.incarnation(), next);
                 next = next.saturating_add(1);
+                let rollout = demand.summary.rollout;
+                let restoring = rollout.filter(|rollout| nth < rollout.outdated_missing);
                 let action = Action::Create {
                     executor,
                     group: group.clone(),
-                    template: if nth + 1 < demand.allocated {
-                        template
-                    } else {
-                        last
+                    template: match restoring.and_then(|rollout| rollout.previous_template) {
+                        Some(previous) => previous,
+                        None if nth + 1 < demand.allocated => template,
+                        None => last,
                     },
                     claims: claims.into_iter().collect(),
                 };
@@ -170,11 +172,18 @@ impl<'a> Planner<'a> {
         let max_pending = group_config.max_pending.unwrap_or(u64::MAX);
         let surge = summary.rolls.iter().filter(|(_, new)| new.is_none());
         let (batch_capacity, batch_next) = state.batch_capacity(config, now);
-        let (limit, limit_reason) = state.create_limit().unzip();
+        // SERVICE: one template's refused create must not take the only turn from the other's.
+        let is_restoring = summary
+            .rollout
+            .is_some_and(|it| it.previous_template.is_some());
+        let limit = state.create_limit().filter(|_| !is_restoring);
+        let (limit, limit_reason) = limit.unzip();
         let in_flight_capacity = limit.map_or(u32::MAX, |limit| {
             limit.saturating_sub(tally.create_in_flight)
         });
+        // SERVICE: the checkpoint of an earlier version may have a backoff.
         let backoff = state.startup.backoff.as_ref();
+        let backoff = backoff.filter(|_| config.service(summary.group).is_none());
         Some(Demand {
             summary,
             index,

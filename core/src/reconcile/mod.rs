@@ -4,18 +4,20 @@
 //! The snapshot has already determined what is due for individual executors. The reconciler turns
 //! that into notices and actions, and closes the gap between each group's target and its count.
 //! Each step has a module: `notify` (notices), `write` (deletes, labels and resizes), `grow`,
-//! `claim`, `shrink`, `roll`, `fallbacks` and `status`.
+//! `claim`, `shrink`, `roll`, `service`, `fallbacks` and `status`.
 
 mod claim;
 mod fallbacks;
 mod grow;
 mod notify;
 mod roll;
+mod service;
 mod shrink;
 mod status;
 mod write;
 mod zones;
 
+use self::service::Rollout;
 use crate::{
     config::Config,
     details::{Details, Reason},
@@ -84,7 +86,7 @@ pub(crate) fn plan(
     force_status: bool,
     details: &mut Arc<Details>,
 ) -> Plan {
-    let groups = summarize_groups(snapshot, desired);
+    let groups = summarize_groups(snapshot, desired, config);
     let mut planner = Planner::new(snapshot, desired, config, &groups, details);
     planner.emit_notices();
     planner.emit_backoff_notices();
@@ -263,12 +265,15 @@ struct GroupSummary<'a> {
     /// ROLL: the executors that are being replaced, each with its replacement once that has been
     /// created.
     rolls: Vec<(ExecutorId, Option<ExecutorId>)>,
+    /// SERVICE: the rollout to the current template, which replaces `rolls` in a service.
+    rollout: Option<Rollout>,
 }
 
 impl<'a> GroupSummary<'a> {
     fn new(
         snapshot: &Snapshot,
         desired: &Desired,
+        config: &Config,
         group: &'a Group,
         state: &'a GroupState,
         spec: Option<&DesiredGroup>,
@@ -284,10 +289,13 @@ impl<'a> GroupSummary<'a> {
             true => active_rolls(snapshot, state),
             false => Vec::new(),
         };
+        let template = spec.map_or(0, |spec| spec.template);
+        let service = config.service(group);
         Self {
             group,
             state,
-            template: spec.map_or(0, |spec| spec.template),
+            template,
+            rollout: service.and_then(|service| Rollout::of(service, state, target, template)),
             requested,
             target,
             rolls,
@@ -299,7 +307,10 @@ impl<'a> GroupSummary<'a> {
     }
 
     fn shortfall(&self) -> u64 {
-        self.surge_target().saturating_sub(self.counting())
+        match &self.rollout {
+            Some(rollout) => rollout.outdated_missing + rollout.updated_missing,
+            None => self.surge_target().saturating_sub(self.counting()),
+        }
     }
 
     /// Returns the part of the shortfall that can be created only after a leaving pod is gone
@@ -315,13 +326,19 @@ impl<'a> GroupSummary<'a> {
     }
 
     fn excess(&self) -> u64 {
-        self.counting().saturating_sub(self.surge_target())
+        match &self.rollout {
+            Some(rollout) => rollout.outdated_excess + rollout.updated_excess,
+            None => self.counting().saturating_sub(self.surge_target()),
+        }
     }
 
     /// Returns the number of executors that are being replaced: those waiting for a replacement,
     /// and those released but not yet seen terminating (ROLL).
     fn rolling(&self) -> u64 {
-        self.rolls.len() as u64 + u64::from(self.state.tally.rolling_out)
+        let surge = self
+            .rollout
+            .map_or(self.rolls.len() as u64, |rollout| rollout.surge);
+        surge + u64::from(self.state.tally.rolling_out)
     }
 
     /// Returns the target plus one for each executor that is being replaced, because the
@@ -336,14 +353,20 @@ static EMPTY_GROUP: LazyLock<GroupState> = LazyLock::new(GroupState::default);
 
 /// Returns a summary of each group that is desired, has executors, or has recent failures, ordered
 /// by name.
-fn summarize_groups<'a>(snapshot: &'a Snapshot, desired: &'a Desired) -> Vec<GroupSummary<'a>> {
+fn summarize_groups<'a>(
+    snapshot: &'a Snapshot,
+    desired: &'a Desired,
+    config: &Config,
+) -> Vec<GroupSummary<'a>> {
     let mut summaries = Vec::with_capacity(snapshot.groups.len());
     let mut wanted = 0;
     for (group, state) in snapshot.groups.iter() {
         let spec = desired.groups.get(group);
         wanted += usize::from(spec.is_some());
         if spec.is_some() || !state.tally.is_empty() || state.failures > 0 {
-            summaries.push(GroupSummary::new(snapshot, desired, group, state, spec));
+            summaries.push(GroupSummary::new(
+                snapshot, desired, config, group, state, spec,
+            ));
         }
     }
     if wanted < desired.groups.len() {
@@ -352,6 +375,7 @@ fn summarize_groups<'a>(snapshot: &'a Snapshot, desired: &'a Desired) -> Vec<Gro
                 summaries.push(GroupSummary::new(
                     snapshot,
                     desired,
+                    config,
                     group,
                     &EMPTY_GROUP,
                     Some(spec),

@@ -49,6 +49,10 @@ impl Planner<'_> {
         }
         self.delete_budget = DeleteBudget::new(self.snapshot, self.config, self.gate.now);
         for summary in groups.iter() {
+            if let Some(service) = self.config.service(summary.group) {
+                self.remove_service_excess(summary, service);
+                continue;
+            }
             // Executors that this plan already deletes for other reasons are still in the count, so
             // subtract them.
             let is_already_deleted = |decision: &&Decision| match &decision.action {
@@ -70,7 +74,15 @@ impl Planner<'_> {
             if excess == 0 {
                 continue;
             }
+            let pending = u64::from(summary.state.tally.pending).saturating_sub(already_deleted);
+            let above_pending = excess.saturating_sub(pending);
             excess = self.remove_victims(summary, excess);
+            // WORK: a worker must not go in place of a pending pod that is still protected.
+            if self.config.self_reporting(summary.group).is_some()
+                && !self.config.has_original_rules()
+            {
+                excess = excess.min(above_pending);
+            }
             excess = excess.saturating_sub(self.surplus_for_rollout(summary));
             if excess > 0 {
                 self.release_idle(summary, excess);

@@ -95,8 +95,9 @@ impl Planner<'_> {
         // ROLL: the readiness of pods matters only during a rollout. With `engine: none`, a pod that
         // has not been Ready for `healthy_after` is then still warming up.
         let roll = &self.config.group(summary.group).roll;
+        let service = self.config.service(summary.group);
         let (pod_not_ready, unavailable) =
-            match summary.state.is_rolling_out(roll, summary.rolling()) {
+            match service.is_some() || summary.state.is_rolling_out(roll, summary.rolling()) {
                 true => (tally.pod_not_ready, tally.unavailable),
                 false => (0, 0),
             };
@@ -104,11 +105,19 @@ impl Planner<'_> {
             EngineMode::None => Reason::WarmingUp,
             _ => Reason::WaitingForRegistration,
         };
+        // SERVICE: readiness always matters, and so do `min_ready` and missing reports.
+        let progress = summary.state.service;
+        let silent = service.map_or(0, |service| progress.awaiting_reports(service, tally));
+        let warming_up = service.map_or(0, |_| unavailable - pod_not_ready);
         for (reason, executors) in [
             (Reason::WaitingForAnswer, tally.create_in_flight),
             (Reason::WaitingForSchedule, tally.unscheduled),
             (Reason::Starting, tally.starting),
-            (unready, tally.unready + unavailable - pod_not_ready),
+            (
+                unready,
+                tally.unready + silent + unavailable - pod_not_ready - warming_up,
+            ),
+            (Reason::WarmingUp, warming_up),
             (Reason::PodNotReady, pod_not_ready),
             (Reason::WaitingForTasks, tally.finishing_tasks),
             (Reason::Terminating, tally.leaving - tally.finishing_tasks),
@@ -135,7 +144,7 @@ impl Planner<'_> {
         GroupStatus {
             target: summary.requested,
             counting: summary.counting(),
-            serving: u64::from(tally.ready - pod_not_ready),
+            serving: u64::from(tally.ready - pod_not_ready - warming_up - silent),
             by_class,
             failures: u64::from(summary.state.failures),
             outdated: u64::from(tally.outdated),

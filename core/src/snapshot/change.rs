@@ -157,6 +157,9 @@ impl<S: Scope> Reducer<'_, S> {
                 state.accrue_usage(config, group, moment);
                 state.tally.change(old.counter_flags, new.counter_flags);
                 state.check_recovery();
+                if let Some(service) = config.service(group) {
+                    state.track_service(service, moment);
+                }
                 state.candidates.change(id, old, new);
                 wanted = state.spec.is_some();
             });

@@ -113,9 +113,23 @@ impl Reducer<'_> {
             state.declared = true;
             state.largest_target = state.largest_target.max(spec.target);
             state.startup.pending_replacements = state.startup.pending_replacements.min(missing);
-            if before.is_none_or(|before| before.template != spec.template) {
+            let is_new_template = before
+                .as_ref()
+                .is_none_or(|old| old.template != spec.template);
+            let is_new_target = target(before.as_ref()) != spec.target;
+            if is_new_template {
                 state.rollout_progress_at = snapshot.now;
+                if before.is_some() && !self.config.has_original_rules() {
+                    state.forget_template_failures();
+                }
                 self.compare_templates(group);
+            }
+            let (config, now) = (self.config, self.now);
+            if let Some(service) = config.service(group)
+                && (is_new_template || is_new_target)
+            {
+                let state = self.groups.get_or_new(group);
+                state.restart_service(service, now, is_new_template);
             }
         }
         let too_large = target(spec) > u64::from(ID_PART_MAX);

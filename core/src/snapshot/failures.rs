@@ -50,13 +50,17 @@ impl<S: Scope> Reducer<'_, S> {
             return;
         }
         let on_failing_node = self.count_node_failure(executor, cause);
+        // SERVICE: a failure delays only its own replacement.
+        let is_service = executor.is_in_service(self.config);
         if cause.is_failure() {
-            self.count_failure(&group, cause, on_failing_node);
+            self.count_failure(&group, cause, on_failing_node || is_service);
         }
         let (failing, now) = (&self.config.failing, self.now);
+        // An outdated executor shows nothing about the current template.
+        let is_local = is_service || executor.outdated && !self.config.has_original_rules();
         self.groups.change(&group, |state| {
             let startup = &mut state.startup;
-            if cause.is_failure() && !executor.was_healthy {
+            if cause.is_failure() && !executor.was_healthy && !is_local {
                 startup.record_failure(failing, now, id);
             } else if let Some(backoff) = startup
                 .backoff
@@ -189,7 +193,7 @@ impl<S: Scope> Reducer<'_, S> {
             .is_some_and(|termination_reason| termination_reason.cause == Cause::Completed);
         let (failing, now) = (&self.config.failing, self.now);
         let short = failing.short_life.is_some_and(|short| run_time < short);
-        if completed && short && !self.is_hired(executor) {
+        if completed && short && !self.is_hired(executor) && !executor.is_in_service(self.config) {
             let group = self.groups.get_or_new(&executor.group);
             group
                 .restart_backoff
@@ -202,10 +206,10 @@ impl<S: Scope> Reducer<'_, S> {
         }
     }
 
-    fn count_failure(&mut self, group: &Group, cause: &Cause, on_failing_node: bool) {
+    fn count_failure(&mut self, group: &Group, cause: &Cause, is_exempt: bool) {
         let (limit, now) = (self.max_failures(), self.now);
         self.groups.change(group, |state| state.failures += 1);
-        let is_exempt = on_failing_node
+        let is_exempt = is_exempt
             || matches!(cause, Cause::CreateRejected { .. }) && self.has_other_active_group(group);
         let budget = &mut self.budget;
         let (history, max_kept) = match is_exempt {

@@ -3,7 +3,7 @@
 use super::{
     costs::UsageMeter, extra_resources::ExtraResources, fallbacks::TemplateSelection, gang::Gang,
     index::RemovalCandidates, rejections::Rejections, restart_backoff::RestartBackoff,
-    startup::Startup,
+    service::ServiceState, startup::Startup,
 };
 use crate::{
     config::{Config, Ramp, Roll},
@@ -83,6 +83,14 @@ pub(crate) struct Tally {
     pub idle_workers: u32,
     /// Leaving self-reporting executors that may still have a task (WORK).
     pub finishing_tasks: u32,
+    /// Workers that count and have reported (SERVICE).
+    pub reported: u32,
+    /// Workers that count, have the current template and are available (SERVICE).
+    pub updated_available: u32,
+    /// Workers in `updated_available` that have not reported (SERVICE).
+    pub updated_silent: u32,
+    /// Ready workers of the current template that only wait for `min_ready` (SERVICE).
+    pub updated_settling: u32,
 }
 
 impl Tally {
@@ -169,6 +177,10 @@ counters! {
     Queued => queued,
     IdleWorker => idle_workers,
     FinishingTasks => finishing_tasks,
+    Reported => reported,
+    UpdatedAvailable => updated_available,
+    UpdatedSilent => updated_silent,
+    UpdatedSettling => updated_settling,
 }
 
 /// The [`Tally`] counters that one executor contributes to.
@@ -266,6 +278,8 @@ pub(crate) struct GroupState {
     /// ROLL: whether a rollout has released an executor, and the available executors have not
     /// reached the target since.
     pub recovering: bool,
+    /// The progress of the current template (SERVICE).
+    pub service: ServiceState,
     /// Extra memory and disk for new executors (MORE).
     #[serde(rename = "more")]
     pub extra_resources: ExtraResources,
@@ -491,6 +505,14 @@ impl GroupState {
         if let Some(old) = waiting.map(|(old, _)| *old) {
             self.rolls.insert(old, Some(new));
         }
+    }
+
+    /// FAIL-2, FAIL-3: ends the delays that the previous template may have caused.
+    pub fn forget_template_failures(&mut self) {
+        self.startup.clear();
+        self.restart_backoff = RestartBackoff::default();
+        self.rejections = Rejections::default();
+        self.hold.take_if(|hold| hold.reason == HoldReason::Quota);
     }
 
     /// ROLL: returns whether the group has executors to replace, or has yet to recover from the last

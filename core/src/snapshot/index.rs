@@ -310,6 +310,7 @@ impl<S: Scope> Reducer<'_, S> {
         let overdue = due_at(executor.overdue_at(config), WakeReason::Overdue);
         due_at(drain_ends_at(config, executor), WakeReason::DrainTimeout);
         due_at(executor.idle_expires_at(config), WakeReason::Idle);
+        due_at(executor.without_task_at(config), WakeReason::Idle);
         let start_deadline = executor.start_deadline(config, now);
         if let StartDeadline::At(at, reason) = start_deadline {
             due_at(Some(at), reason);
@@ -324,6 +325,15 @@ impl<S: Scope> Reducer<'_, S> {
         counter_flags.add(Counter::PodNotReady, pod_not_ready);
         let unavailable = counts && healthy.is_ok() && available.is_err();
         counter_flags.add(Counter::Unavailable, unavailable);
+        if counts && executor.is_in_service(config) {
+            let is_registered = executor.is_registered();
+            let is_updated = available.is_ok() && !executor.outdated;
+            counter_flags.add(Counter::Reported, is_registered);
+            counter_flags.add(Counter::UpdatedAvailable, is_updated);
+            counter_flags.add(Counter::UpdatedSilent, is_updated && !is_registered);
+            let is_settling = available_at.is_some() && !executor.outdated;
+            counter_flags.add(Counter::UpdatedSettling, is_settling);
+        }
         let due = executor.write_due(config, now, &start_deadline).is_some();
         IndexKeys {
             group_keys: GroupKeys {
@@ -559,11 +569,7 @@ fn counter_flags(
             counter_flags.add(Counter::Queued, executor.is_queued());
         }
         _ => {
-            let ready = match config.engine {
-                EngineMode::Registering => executor.is_registered(),
-                EngineMode::None => healthy,
-            };
-            counter_flags.add(Counter::Unready, !ready);
+            counter_flags.add(Counter::Unready, !healthy);
         }
     }
     counter_flags

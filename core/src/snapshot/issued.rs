@@ -136,6 +136,7 @@ impl Reducer<'_> {
             self.next_sequence = self.next_sequence.max(id.sequence.saturating_add(1));
             let mut executor = Executor::new(self.groups.shared_key(group), template);
             self.compare_template(&mut executor);
+            executor.is_restored = executor.outdated;
             let mut grant = Grant::default();
             if let Some(state) = self.groups.get_mut(group) {
                 executor.quick_exits = state.restart_backoff.take(now);
@@ -205,6 +206,7 @@ impl Reducer<'_> {
                 let cause = match executor.start_deadline(reducer.config, now) {
                     StartDeadline::Expired(cause) if rule == Why::Grow6 => cause,
                     _ if cannot_start => Cause::Released,
+                    _ if rule == Why::Roll => Cause::Rolled,
                     _ => Cause::Shrunk,
                 };
                 let startup_phase = executor.seen().and_then(|seen| seen.startup_phase);
@@ -226,7 +228,7 @@ impl Reducer<'_> {
                 {
                     reducer.nodes.lift_exclusions(now);
                 }
-                if !cannot_start {
+                if !cannot_start && rule != Why::Roll {
                     reducer.count_excess_delete();
                 }
                 executor.lifecycle = Lifecycle::MarkedForDeletion {

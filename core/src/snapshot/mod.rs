@@ -43,6 +43,7 @@ mod records;
 mod rejections;
 mod responses;
 mod restart_backoff;
+mod service;
 pub(crate) mod startup;
 mod stored;
 mod tombstones;
@@ -57,7 +58,7 @@ pub(crate) use limiter::retry_delay;
 use crate::{
     config::Config,
     input::{Grant, Shutdown},
-    observed::{Input, Report, WatchEvent},
+    observed::{Input, Report, WatchEvent, WorkerView},
     output::Why,
     plan::{Finding, InUse, Plan},
     types::{ActionId, ExecutorId, Group, Name, Revision, Span, Time, Uid},
@@ -143,6 +144,9 @@ pub struct FleetState {
     /// one of their names is a ghost.
     #[serde(rename = "spent")]
     ended_adopted: OrdSet<ExecutorId>,
+    /// Pods of a service that have lost the fleet's label (SERVICE).
+    #[serde(default, skip_serializing_if = "OrdSet::is_empty")]
+    detached: OrdSet<Uid>,
     /// Executors that have registered, but that this controller has neither created nor observed.
     pub(crate) early: OrdMap<ExecutorId, EarlyRegistration>,
     /// Executors to report as lost with cause `missing`. Only their registration was known (END-3).
@@ -488,9 +492,12 @@ impl Snapshot {
         for name in self.claims.all.keys() {
             reducer.refresh_claim(name);
         }
-        // Accumulated usage is not derived state, so copy it unchanged.
+        // Accumulated usage and rollout progress are not derived state, so copy them unchanged.
         for (group, state) in self.groups.iter() {
-            scan.groups.change(group, |copy| copy.used = state.used);
+            scan.groups.change(group, |copy| {
+                (copy.used, copy.service) = (state.used, state.service);
+                copy.rollout_progress_at = state.rollout_progress_at;
+            });
         }
         match scan == *self {
             true => Ok(()),
@@ -698,6 +705,19 @@ impl ExecutorState<'_> {
             self.executor.engine,
             record::EngineState::Registered { idle: Some(_), .. }
         )
+    }
+
+    /// Returns what the executor's pod shows about its worker (SERVICE).
+    #[must_use]
+    pub fn worker(&self) -> WorkerView {
+        self.executor.worker().service.view
+    }
+
+    /// Returns whether the executor's pod is running and Ready.
+    #[must_use]
+    pub fn is_pod_ready(&self) -> bool {
+        let seen = self.executor.seen();
+        seen.is_some_and(|seen| seen.ready_since.is_some())
     }
 
     /// Returns the rule under which the executor is being drained or deleted, or `None` if it is

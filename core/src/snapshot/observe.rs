@@ -14,7 +14,7 @@ use super::{
 use crate::{
     config::{Config, EngineMode},
     input::Phase,
-    observed::PodView,
+    observed::{PodView, RecordedState},
     output::{Cause, Evidence, Why},
     plan::{Class, Finding},
     types::{ExecutorId, Group, Moment, Name, Revision, Span, Time},
@@ -99,6 +99,9 @@ impl Reducer<'_> {
             PodMatch::Stale => {}
             PodMatch::Executor if is_wanted => {}
             PodMatch::Executor => self.sync_lifecycle(id),
+            PodMatch::Ghost if self.detached.remove(&view.uid).is_some() => {
+                self.adopt(id, group, view, source);
+            }
             PodMatch::Ghost => self.add_orphan(id, view, OrphanKind::Ghost),
             PodMatch::NameReused => {
                 self.end_gone(id, None);
@@ -157,6 +160,10 @@ impl Reducer<'_> {
         if let Some(early) = early {
             self.apply_early(id, early);
         }
+        // SERVICE: the worker may have been told to stop, so no other must be chosen in its place.
+        if view.worker.recorded == RecordedState::Draining && self.config.has_service() {
+            self.release(id, Why::Shrink2, Cause::Shrunk);
+        }
         self.sync_lifecycle(id);
         self.delete_if_claim_is_gone(id, view, source);
     }
@@ -209,7 +216,7 @@ impl Reducer<'_> {
             }
             return;
         }
-        let kept = view.labels.finished;
+        let (kept, is_service) = (view.labels.finished, executor.is_in_service(self.config));
         let lost_label = classify::lost_label(self.config, view);
         if lost_label {
             self.change(id, |_, executor| {
@@ -229,7 +236,9 @@ impl Reducer<'_> {
             });
         }
         self.end_gone(id, Some(view.revision));
-        if lost_label {
+        if lost_label && is_service {
+            self.remember_detached(&view.uid);
+        } else if lost_label {
             self.add_orphan(id, view, OrphanKind::Unlabeled);
         }
     }
@@ -350,6 +359,9 @@ impl<S: Scope> Reducer<'_, S> {
         }
         store_details(now, executor, view);
         store_extra(self.config, executor, view);
+        if executor.is_in_service(self.config) {
+            executor.observe_worker(now, view.worker);
+        }
     }
 
     /// END-1: sets the termination reason if this is the first observation that shows the end.
@@ -453,7 +465,16 @@ impl<S: Scope> Reducer<'_, S> {
         {
             executor.lifecycle = match *deferred {
                 DeferredRequest::Release(rule, cause) => {
-                    Lifecycle::released(rule, cause, executor.needs_drain(self.config))
+                    // SERVICE: a drain that was already announced continues, with its deadline.
+                    match executor.worker().service.notified_at {
+                        None => Lifecycle::released(rule, cause, executor.needs_drain(self.config)),
+                        notified_at => Lifecycle::Draining {
+                            rule,
+                            cause,
+                            notified_at,
+                            until: None,
+                        },
+                    }
                 }
                 DeferredRequest::Delete(rule, cause) => {
                     Lifecycle::marked_for_deletion(rule, cause, false)
@@ -474,6 +495,10 @@ impl<S: Scope> Reducer<'_, S> {
             TerminationReason::new(Cause::DeletedByOther, Evidence::default())
         });
         let cause = termination_reason.cause.clone();
+        let was_wanted = matches!(executor.lifecycle, Lifecycle::Wanted);
+        if was_wanted && executor.is_in_service(self.config) {
+            self.delay_replacement(executor, &cause);
+        }
         executor.lifecycle = Lifecycle::Ended { reported: false };
         // CLAIM: a queued pod never reached the scheduler, so it says nothing about capacity near
         // its volumes.

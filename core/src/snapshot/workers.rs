@@ -9,7 +9,7 @@ use crate::{
     input::EngineReport,
     observed::WorkReport,
     output::{Cause, Why},
-    types::{ExecutorId, Group},
+    types::{ExecutorId, Group, Time},
     work::{WorkReply, WorkState},
 };
 
@@ -28,19 +28,27 @@ impl Snapshot {
     #[must_use]
     pub fn work_reply(&self, config: &Config, id: ExecutorId) -> WorkReply {
         let Some(executor) = self.executors.get(&id) else {
-            return match self.is_known_id(id) {
+            // SERVICE: the pod may have been detached for inspection, which `stop` would end.
+            return match self.is_known_id(id) && !config.has_service() {
                 true => WorkReply::Stop,
                 false => WorkReply::Wait,
             };
         };
-        let may_survive = executor.lifecycle.has_conditional_delete();
+        let is_drained = executor.worker().service.notified_at.is_some();
+        let may_survive = executor.lifecycle.has_conditional_delete() && !is_drained;
+        // SERVICE: a delete may be in flight for a revision that shows a worker without a task.
+        let may_be_deleted = executor.is_stopped() || executor.is_silent();
         if !self.desired_known {
             WorkReply::Wait
         } else if !executor.is_self_reporting(config) {
             WorkReply::NotEnabled
         } else if !executor.counts() && !may_survive {
             WorkReply::Stop
-        } else if executor.counts() && executor.worker().confirms && self.is_acting() {
+        } else if executor.counts()
+            && executor.worker().confirms
+            && !may_be_deleted
+            && self.is_acting()
+        {
             WorkReply::Continue
         } else {
             WorkReply::Wait
@@ -53,7 +61,11 @@ impl Snapshot {
     pub fn workers(&self, config: &Config, group: &Group) -> Option<(u64, u64)> {
         config.self_reporting(group)?;
         let tally = &self.groups.get(group)?.tally;
-        let busy = (tally.ready + tally.unready).saturating_sub(tally.idle_workers);
+        let known = match config.service(group) {
+            Some(_) => tally.reported,
+            None => tally.ready,
+        };
+        let busy = (known + tally.unready).saturating_sub(tally.idle_workers);
         Some((busy.into(), tally.idle_workers.into()))
     }
 }
@@ -78,12 +90,7 @@ impl Reducer<'_> {
         let keep = match report.state {
             WorkState::Idle => Some(0),
             WorkState::Busy => None,
-            WorkState::Drained => {
-                // The worker may be confirming the decision of an earlier incarnation.
-                self.release(id, Why::Shrink2, Cause::Released);
-                self.change(id, |_, executor| executor.lifecycle.finish_drain());
-                return;
-            }
+            WorkState::Drained => return self.apply_confirmation(id),
         };
         let activity = Activity {
             keep,
@@ -91,6 +98,22 @@ impl Reducer<'_> {
             confirms: true,
         };
         self.apply_activity(id, activity);
+    }
+
+    /// Applies a worker's `drained`, which may confirm the decision of an earlier incarnation.
+    fn apply_confirmation(&mut self, id: ExecutorId) {
+        let Some(executor) = self.executors.get(&id) else {
+            return;
+        };
+        if executor.worker().service.view.restarts.is_none() {
+            self.release(id, Why::Shrink2, Cause::Released);
+            self.change(id, |_, executor| executor.lifecycle.finish_drain());
+        } else if !executor.may_hear_previous_process(self.config, self.now) {
+            self.release(id, Why::Shrink2, Cause::Shrunk);
+            self.change(id, |_, executor| {
+                executor.with_extra(|extra| extra.worker.service.is_drained = true);
+            });
+        }
     }
 
     /// Applies the engine's `report` if it falls under WORK. Returns `false` for all other reports.
@@ -139,7 +162,16 @@ impl Reducer<'_> {
             // not count as ready yet.
             let may_survive =
                 executor.lifecycle.has_conditional_delete() && executor.started_reported;
-            if sequence < before.sequence || is_deleted && !may_survive {
+            let mut is_outdated = sequence < before.sequence;
+            let workers = reducer.config.self_reporting(&executor.group);
+            if let Some(workers) = workers.filter(|workers| workers.service.is_some()) {
+                let heard = Some((now, activity.keep.is_some() && !is_outdated));
+                executor.with_extra(|extra| extra.worker.service.heard = heard);
+                // SERVICE: the last report may have been a delayed one of the previous process.
+                let is_recent = |at: Time| now < at.after(workers.report_timeout);
+                is_outdated &= before.reported_at.is_some_and(is_recent);
+            }
+            if is_outdated || is_deleted && !may_survive {
                 return false;
             }
             reducer.mark_healthy(id, executor);

@@ -5,6 +5,7 @@ use evenkeel::{
     core::{
         Group,
         input::Shutdown,
+        service::Service,
         work::{WorkReply, WorkState},
     },
     file::{Bytes, ConfigKeys, Duration, GroupKeys, OrNever},
@@ -31,6 +32,9 @@ pub struct ScenarioFile {
     pub config: ConfigKeys,
     /// The configuration of each group.
     pub groups: BTreeMap<Group, GroupKeys>,
+    /// The config of the self-reporting groups as services. Their previous template is version 0.
+    #[serde(default)]
+    pub service: Option<Service>,
     /// Pods of incarnation 1 that appear in the first list. If set, the scenario runs as
     /// incarnation 2.
     #[serde(default)]
@@ -245,6 +249,8 @@ pub struct Expect {
     /// New executors created from a fallback template, with its 1-based index. Compared only if the
     /// key is present.
     pub fallback: Option<ById<u64>>,
+    /// New executors created from a service's previous template. Compared only if the key is present.
+    pub restore: Option<Ids>,
     pub halt: Option<String>,
     pub list: Option<u64>,
     pub watch: Option<u64>,

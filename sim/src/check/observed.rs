@@ -23,6 +23,7 @@ pub struct Observed {
     pub delete_claim: BTreeSet<Name>,
     pub avoid: BTreeSet<String>,
     pub fallback: BTreeMap<ExecutorId, u64>,
+    pub restore: BTreeSet<ExecutorId>,
     pub halt: bool,
     pub list: u64,
     pub watch: u64,
@@ -159,6 +160,11 @@ impl Observed {
         if expected.avoid.is_some() {
             let expected = expected.avoid.clone();
             compare(&mut mismatches, "avoid", expected, &self.avoid, options);
+        }
+        if let Some(expected) = &expected.restore {
+            let expected = expected.iter().map(|id| id.resolve(options.incarnation));
+            let expected = Some(expected.collect());
+            compare(&mut mismatches, "restore", expected, &self.restore, options);
         }
         if let Some(expected) = &expected.fallback {
             let expected = expected.0.iter();

@@ -151,6 +151,7 @@ impl Cluster {
         view.memory = record.memory;
         view.claims = record.claims.clone();
         view.message = keys.message.as_ref().map(name);
+        view.worker = keys.worker;
         view
     }
 

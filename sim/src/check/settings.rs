@@ -2,7 +2,7 @@
 
 use super::file::{ExplicitKeys, ScenarioFile};
 use evenkeel::{
-    core::{Config, Group, Span},
+    core::{Config, Group, Span, service::Service},
     file::{ConfigKeys, GroupKeys},
 };
 use std::collections::BTreeMap;
@@ -15,6 +15,7 @@ pub const TEMPLATE: u64 = 0x5ca1_ab1e_0ddb_a115;
 pub struct Settings<'a> {
     pub config: &'a ConfigKeys,
     pub groups: &'a BTreeMap<Group, GroupKeys>,
+    service: Option<Service>,
     has_relist_timer: bool,
     has_watch_timer: bool,
 }
@@ -25,6 +26,7 @@ impl<'a> Settings<'a> {
         Self {
             config: &file.config,
             groups: &file.groups,
+            service: file.service,
             has_relist_timer: is_set("relist_every"),
             has_watch_timer: is_set("watch_silence") || is_set("watch_idle_timeout"),
         }
@@ -49,6 +51,12 @@ impl<'a> Settings<'a> {
         for (group, keys) in self.groups {
             if let Some(group_config) = config.groups.get_mut(group) {
                 group_config.fallbacks = keys.fallbacks_of(TEMPLATE + 1..);
+                if let Some(workers) = &mut group_config.self_reporting {
+                    workers.service = self.service.map(|mut service| {
+                        service.previous_template = Some(TEMPLATE);
+                        service
+                    });
+                }
             }
         }
         config

@@ -1,7 +1,7 @@
 //! Parsers for the values in scenario files: executor IDs, pods, replies and causes.
 
 use evenkeel::{
-    core::{ExecutorId, Group},
+    core::{ExecutorId, Group, observed::WorkerView},
     file::{Bytes, Duration},
 };
 use serde::{
@@ -258,6 +258,7 @@ pub struct PodKeys {
     pub exit_code: Option<i32>,
     pub reason: Option<String>,
     pub message: Option<String>,
+    pub worker: WorkerView,
 }
 
 /// Overrides for a pod's labels. `None` removes the label.

@@ -105,6 +105,8 @@ pub struct EngineContext<'a> {
     pub(crate) controller: Option<&'a Controller>,
     pub(crate) violation: &'a mut Option<(&'static str, String)>,
     pub(crate) inputs: &'a mut Vec<(Span, Input)>,
+    /// The executors whose process exits now, in a pod that restarts it.
+    pub(crate) exits: &'a mut Vec<ExecutorId>,
     pub(crate) timers: &'a mut Vec<(Span, u64)>,
 }
 

@@ -20,18 +20,24 @@ const MAX_STEP_INTERVAL: u64 = 10_000;
 #[derive(Clone, Copy, Debug)]
 enum Timer {
     /// The worker takes its next step.
-    Step(ExecutorId),
+    Step(ExecutorId, Run),
     /// A report reaches the driver.
-    Arrives(WorkReport),
+    Arrives(WorkReport, Run),
     /// The driver has applied a report, and replies.
-    Applied(WorkReport),
+    Applied(WorkReport, Run),
     /// A reply reaches the worker.
-    Replied(WorkReport, WorkReply),
+    Replied(WorkReport, Run, WorkReply),
 }
+
+/// Distinguishes the processes of a container that restarts.
+type Run = usize;
 
 #[derive(Debug, Default)]
 struct Worker {
     group: Group,
+    run: Run,
+    /// Whether the worker exits after `stop`, instead of waiting to be deleted.
+    exits: bool,
     started_at: Time,
     /// Whether the worker takes tasks without a reply, once it has received one `continue`.
     works_without_driver: bool,
@@ -46,8 +52,6 @@ struct Worker {
     first_granted_at: Option<Time>,
     /// Whether the worker has received `stop`.
     is_stopping: bool,
-    /// When a controller first chose the worker for a lower target or a rollout.
-    chosen_at: Option<Time>,
     /// The worker sends nothing before this time, because of an injected fault.
     silent_until: Time,
 }
@@ -95,6 +99,8 @@ impl Worker {
 pub struct Workers {
     config: Config,
     workers: BTreeMap<ExecutorId, Worker>,
+    /// When a controller first chose each worker for a lower target or a rollout.
+    chosen_at: BTreeMap<ExecutorId, Time>,
     timers: Vec<Timer>,
     /// Workers that start before this time stay silent until then.
     silent_until: Time,
@@ -106,6 +112,7 @@ impl Workers {
         Self {
             config,
             workers: BTreeMap::new(),
+            chosen_at: BTreeMap::new(),
             timers: Vec::new(),
             silent_until: Time(0),
             healed: false,
@@ -121,37 +128,56 @@ impl Workers {
     fn transmit(&mut self, message: Timer, ctx: &mut EngineContext<'_>) {
         let max_delay = match ctx.chance.u8(0..10) {
             0 if !self.healed => return,
-            1 if !self.healed => 40_000,
+            1 if !self.healed => self.max_delay(),
             _ => 50,
         };
         self.schedule(ctx.chance.u64(1..max_delay), message, ctx);
     }
 
-    fn step(&mut self, executor: ExecutorId, ctx: &mut EngineContext<'_>) {
-        let Some(worker) = self.workers.get_mut(&executor) else {
+    /// Returns the longest delay of a message, in milliseconds. SERVICE assumes that a report
+    /// arrives within `report_timeout`.
+    fn max_delay(&self) -> u64 {
+        let groups = self.config.every_group();
+        let mut workers = groups.filter_map(|group| group.self_reporting);
+        let service = workers.find(|workers| workers.service.is_some());
+        service.map_or(40_000, |workers| workers.report_timeout.0)
+    }
+
+    fn worker(&mut self, executor: ExecutorId, run: Run) -> Option<&mut Worker> {
+        let worker = self.workers.get_mut(&executor);
+        worker.filter(|worker| worker.run == run)
+    }
+
+    fn step(&mut self, executor: ExecutorId, run: Run, ctx: &mut EngineContext<'_>) {
+        let healed = self.healed;
+        let Some(worker) = self.worker(executor, run) else {
             return;
         };
-        if (self.healed || worker.silent_until <= ctx.now)
-            && let Some(state) = worker.step(!self.healed, ctx)
+        if (healed || worker.silent_until <= ctx.now)
+            && let Some(state) = worker.step(!healed, ctx)
         {
             let report = WorkReport::new(executor, state, Some(worker.sequence));
-            self.transmit(Timer::Arrives(report), ctx);
+            let exits = worker.exits && state == WorkState::Drained;
+            ctx.exits.extend(exits.then_some(executor));
+            if !exits || ctx.chance.bool() {
+                self.transmit(Timer::Arrives(report, run), ctx);
+            }
         }
         let interval = match self.healed {
             true => MAX_STEP_INTERVAL,
             false => ctx.chance.u64(100..MAX_STEP_INTERVAL),
         };
-        self.schedule(interval, Timer::Step(executor), ctx);
+        self.schedule(interval, Timer::Step(executor, run), ctx);
     }
 
     /// Returns whether a delete under `rule` must spare the worker while it has a task.
-    fn is_protected(&self, worker: &Worker, rule: Why, now: Time) -> bool {
+    fn is_protected(&self, id: ExecutorId, worker: &Worker, rule: Why, now: Time) -> bool {
         match rule {
             Why::Shrink1 => true,
             Why::Shrink2 | Why::Roll => {
                 let config = self.config.self_reporting(&worker.group);
                 let timeout = config.and_then(|config| config.busy_timeout);
-                let deadline = worker.chosen_at.zip(timeout);
+                let deadline = self.chosen_at.get(&id).zip(timeout);
                 deadline.is_none_or(|(chosen_at, timeout)| now < chosen_at.after(timeout))
             }
             // GROW-6: a worker that got no grant within `register_timeout` has failed to start.
@@ -167,17 +193,19 @@ impl Workers {
 
 impl Engine for Workers {
     fn connected(&mut self, executor: ExecutorId, group: &Group, ctx: &mut EngineContext<'_>) {
+        let (run, service) = (self.timers.len(), self.config.service(group));
         let worker = Worker {
             group: group.clone(),
+            run,
+            exits: service.is_some_and(|service| service.restart_containers) && ctx.chance.bool(),
             started_at: ctx.now,
             works_without_driver: ctx.chance.bool(),
             is_silent_during_tasks: ctx.chance.bool(),
             silent_until: self.silent_until,
             ..Worker::default()
         };
-        if self.workers.insert(executor, worker).is_none() {
-            self.schedule(ctx.chance.u64(1..2000), Timer::Step(executor), ctx);
-        }
+        self.workers.insert(executor, worker);
+        self.schedule(ctx.chance.u64(1..2000), Timer::Step(executor, run), ctx);
     }
 
     fn disconnected(&mut self, executor: ExecutorId, _: &mut EngineContext<'_>) {
@@ -188,9 +216,8 @@ impl Engine for Workers {
     fn told(&mut self, notice: &Notice, ctx: &mut EngineContext<'_>) {
         if let Notice::Drain { executor, why, .. } = notice
             && matches!(why, Why::Shrink2 | Why::Roll)
-            && let Some(worker) = self.workers.get_mut(executor)
         {
-            worker.chosen_at.get_or_insert(ctx.now);
+            self.chosen_at.entry(*executor).or_insert(ctx.now);
         }
     }
 
@@ -201,7 +228,7 @@ impl Engine for Workers {
     fn deleted(&mut self, executor: ExecutorId, rule: Why, ctx: &mut EngineContext<'_>) {
         if let Some(worker) = self.workers.get(&executor)
             && ctx.now < worker.busy_until
-            && self.is_protected(worker, rule, ctx.now)
+            && self.is_protected(executor, worker, rule, ctx.now)
         {
             let rule = rule.rule();
             let message = format!("worker {executor} was deleted under rule {rule} during a task");
@@ -217,20 +244,20 @@ impl Engine for Workers {
 
     fn timer(&mut self, token: u64, ctx: &mut EngineContext<'_>) {
         match self.timers[token as usize] {
-            Timer::Step(executor) => self.step(executor, ctx),
-            Timer::Arrives(report) => {
+            Timer::Step(executor, run) => self.step(executor, run, ctx),
+            Timer::Arrives(report, run) => {
                 ctx.report(Span(0), report);
-                self.schedule(0, Timer::Applied(report), ctx);
+                self.schedule(0, Timer::Applied(report, run), ctx);
             }
-            Timer::Applied(report) => {
+            Timer::Applied(report, run) => {
                 if let Some(controller) = ctx.controller {
                     let snapshot = controller.snapshot();
                     let reply = snapshot.work_reply(controller.config(), report.executor);
-                    self.transmit(Timer::Replied(report, reply), ctx);
+                    self.transmit(Timer::Replied(report, run, reply), ctx);
                 }
             }
-            Timer::Replied(report, reply) => {
-                if let Some(worker) = self.workers.get_mut(&report.executor) {
+            Timer::Replied(report, run, reply) => {
+                if let Some(worker) = self.worker(report.executor, run) {
                     worker.on_reply(report, reply, ctx);
                 }
             }

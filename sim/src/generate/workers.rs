@@ -11,6 +11,7 @@ use evenkeel::{
         Config, Group, Span, Time,
         config::{SelfReporting, Shrink},
         input::Shutdown,
+        service::{Amount, Service},
     },
     defaults,
 };
@@ -69,6 +70,20 @@ pub(super) fn test_case(seed: u64) -> TestCase {
         absurd: false,
     };
     let mut happenings = Vec::new();
+    // A stream of its own keeps the other cases the same.
+    let mut service_rng = Generator::named_stream(seed, "service");
+    if service_rng.percent(50) {
+        make_service(&mut service_rng, &mut case.config);
+        for _ in 0..service_rng.below(4) {
+            let rng = &mut service_rng;
+            happenings.extend(faults::generate_faults(
+                rng,
+                Kind::Restart,
+                Size::Small,
+                &case,
+            ));
+        }
+    }
     for kind in KINDS {
         if rng.percent(if kind == Kind::Crash { 40 } else { 8 }) {
             let events = faults::generate_faults(&mut rng, kind, Size::Small, &case);
@@ -103,6 +118,27 @@ fn generate_config(rng: &mut Generator, group: &Group) -> Config {
         rng.choose(&[(1, 0), (1, 0), (2, 0), (1, 1), (0, 1)]);
     config.groups.insert(group.clone(), workers);
     config
+}
+
+/// SERVICE: makes the workers a service.
+fn make_service(rng: &mut Generator, config: &mut Config) {
+    use Amount::{Count, Percent};
+    let mut service = Service::default();
+    (service.max_surge, service.max_unavailable) = rng.choose(&[
+        (Percent(25), Count(0)),
+        (Percent(25), Percent(25)),
+        (Percent(100), Count(0)),
+        (Count(0), Percent(10)),
+        (Count(1), Count(2)),
+    ]);
+    service.max_draining = rng.choose(&[Percent(200), Count(1)]);
+    service.min_ready = rng.choose(&[Span(0), Span::seconds(5)]);
+    service.restart_containers = rng.percent(80);
+    service.previous_template = rng.percent(70).then_some(0);
+    let groups = config.groups.values_mut();
+    for workers in groups.filter_map(|group| group.self_reporting.as_mut()) {
+        workers.service = Some(service);
+    }
 }
 
 /// Generates a new target or template. Sometimes the next delete is slow and the driver crashes, so

@@ -151,7 +151,10 @@ impl ControllerModel {
         let record = self.record_mut(executor);
         record.open_writes += 1;
         match action {
-            Action::Create { group, .. } => {
+            Action::Create {
+                group, template, ..
+            } => {
+                record.template = Some(*template);
                 // A refused registration from before this id was first created does not belong to
                 // this executor.
                 if record.refused && record.creates == 0 && record.observed_revision.is_none() {

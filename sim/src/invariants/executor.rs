@@ -5,7 +5,7 @@ use super::ground_truth::End;
 use evenkeel::core::{
     Group, Revision, Time, Uid,
     input::Phase,
-    observed::PodView,
+    observed::{PodView, Stopped},
     output::{Action, Cause, Why},
 };
 use serde::Serialize;
@@ -31,6 +31,9 @@ pub struct ExecutorRecord {
     /// Number of writes for this executor that have no response yet.
     #[serde(rename = "open")]
     pub open_writes: u32,
+    /// The template that the controller created the executor from, if it did.
+    #[serde(skip)]
+    pub(super) template: Option<u64>,
     /// Number of creates that the controller issued for this executor.
     pub creates: u32,
     /// Whether the pod is known to exist or to have existed, from a definite create response or an
@@ -92,6 +95,9 @@ pub struct ExecutorRecord {
     /// Whether the pod was waiting in a queue in its latest observation.
     #[serde(skip)]
     pub(super) queued: Observed,
+    /// The revisions at which a service's worker was observed waiting for a restart.
+    #[serde(skip)]
+    pub(super) stopped_revisions: BTreeSet<Revision>,
     /// The revision that the successful create returned.
     #[serde(rename = "made")]
     pub created_revision: Option<Revision>,
@@ -242,6 +248,9 @@ impl ExecutorRecord {
         self.pod_ready.update(is_ready, uncertain);
         let is_queued = view.conditions.queued;
         self.queued.update(is_queued, uncertain);
+        if view.worker.stopped == Stopped::Worker {
+            self.stopped_revisions.insert(view.revision);
+        }
     }
 
     /// Returns whether the pod that `action` targets has left the watch, so that the action's

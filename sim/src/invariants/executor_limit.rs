@@ -9,6 +9,7 @@
 use super::{
     Fact, FactKind, GroundTruth, Invariant, Result,
     controller_model::ControllerModel,
+    executor::ExecutorRecord,
     ground_truth::{ActualPod, End},
     violated,
 };
@@ -45,7 +46,10 @@ impl Invariant for ExecutorLimit {
                     Output::Execute {
                         action:
                             Action::Create {
-                                executor, group, ..
+                                executor,
+                                group,
+                                template,
+                                ..
                             },
                         ..
                     },
@@ -61,7 +65,7 @@ impl Invariant for ExecutorLimit {
                 if is_retry {
                     return Ok(());
                 }
-                check_group_limit(ground_truth, model, group)?;
+                check_group_limit(ground_truth, model, group, *template)?;
                 check_fleet_limit(ground_truth, model)
             }
             Fact::RequestSent {
@@ -74,7 +78,12 @@ impl Invariant for ExecutorLimit {
     }
 }
 
-fn check_group_limit(ground_truth: &GroundTruth, model: &ControllerModel, group: &Group) -> Result {
+fn check_group_limit(
+    ground_truth: &GroundTruth,
+    model: &ControllerModel,
+    group: &Group,
+    created: u64,
+) -> Result {
     let target = model.groups.get(group).map_or(0, |spec| spec.target);
     if ground_truth.group_upper_bound(model, group) < target {
         return Ok(());
@@ -100,9 +109,21 @@ fn check_group_limit(ground_truth: &GroundTruth, model: &ControllerModel, group:
     let group_config = ground_truth.config.group(group);
     let roll = &group_config.roll;
     let replaces = roll.on_change || group_config.replace_fallbacks;
-    let surge = match roll.every.is_some() || (replaces && outdated) {
-        true => u64::from(roll.at_once),
-        false => 0,
+    // SERVICE: an outdated executor counts from its create, which may not have made a pod yet.
+    let template = model.groups.get(group).map(|spec| spec.template);
+    let restores = template.is_some_and(|template| template != created);
+    let is_outdated = |record: &ExecutorRecord| {
+        record.group == *group
+            && record.may_stay()
+            && record.template.is_some()
+            && record.template != template
+    };
+    let surge = match ground_truth.config.service(group) {
+        Some(service) if outdated || restores || model.executors.values().any(is_outdated) => {
+            service.surge(target)
+        }
+        _ if roll.every.is_some() || (replaces && outdated) => u64::from(roll.at_once),
+        _ => 0,
     };
     if live + in_flight + 1 > target.saturating_add(surge) {
         return violated(format!(

@@ -73,7 +73,11 @@ impl Invariant for JustifiedDeletes {
                     self.outdated.insert(*executor);
                 }
                 check_not_needed(ground_truth, *process, *executor, *rule)?;
-                if is_still_draining(ground_truth, *process, *executor, *rule) {
+                // SERVICE: an exit ends the drain, but only at the revision that shows it.
+                let has_exited = record
+                    .zip(*revision)
+                    .is_some_and(|(record, revision)| record.stopped_revisions.contains(&revision));
+                if !has_exited && is_still_draining(ground_truth, *process, *executor, *rule) {
                     return violated(format!(
                         "executor {executor} was deleted while the engine was still draining it"
                     ));

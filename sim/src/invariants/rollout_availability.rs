@@ -91,11 +91,12 @@ fn check_release(
         ready += u64::from(other.pod_ready.possibly && is_registered(other));
     }
     let target = model.groups.get(group).map_or(0, |spec| spec.target);
-    if ready < target.saturating_sub(roll.max_unavailable.into()) {
+    let service = config.service(group);
+    let max_unavailable = service.map_or(roll.max_unavailable.into(), |it| it.unavailable(target));
+    if ready < target.saturating_sub(max_unavailable) {
         return violated(format!(
             "a rollout released executor {id}, which leaves {ready} ready executors in group \
-             {group}, with a target of {target} and max_unavailable {}",
-            roll.max_unavailable
+             {group}, with a target of {target} and max_unavailable {max_unavailable}"
         ));
     }
     Ok(())

@@ -254,7 +254,7 @@ fn observation_time(config: &Config) -> Span {
 }
 
 /// Returns the config that the test case runs with, in which the template hashes of the fallbacks
-/// are filled in.
+/// and of a service's previous template are filled in.
 #[must_use]
 pub fn config(case: &TestCase) -> Config {
     setup(case, FLEET.into()).config
@@ -277,6 +277,10 @@ fn setup(case: &TestCase, fleet: Name) -> Setup {
             .collect();
         hashes.reverse();
         if let Some(group_config) = config.groups.get_mut(group) {
+            let workers = group_config.self_reporting.as_mut();
+            if let Some(service) = workers.and_then(|workers| workers.service.as_mut()) {
+                service.previous_template = service.previous_template.map(|_| hashes[0]);
+            }
             for fallback in &mut group_config.fallbacks {
                 let any_node = template(0, spec, case.cluster.grace, false);
                 fallback.template = templates.also(group.clone(), any_node);

@@ -29,7 +29,7 @@ use evenkeel::{
         observed::{Input, PodView},
         output::Notice,
     },
-    fake::{World, WorldConfig},
+    fake::{Exit, World, WorldConfig},
     shell::RequestMaker,
     template::Templates,
 };
@@ -424,6 +424,7 @@ impl Simulation {
     /// Invokes an engine callback, then schedules the inputs and timers that it produced.
     fn call_engine(&mut self, act: impl FnOnce(&mut dyn Engine, &mut EngineContext<'_>)) {
         let (mut inputs, mut timers, mut violation) = (Vec::new(), Vec::new(), None);
+        let mut exits = Vec::new();
         let (now, driver) = (self.world.now(), self.processes.last());
         act(
             &mut *self.engine,
@@ -438,9 +439,15 @@ impl Simulation {
                     .map(|process| &process.controller),
                 violation: &mut violation,
                 inputs: &mut inputs,
+                exits: &mut exits,
                 timers: &mut timers,
             },
         );
+        for executor in exits {
+            let name = executor.pod_name(&self.setup.fleet);
+            let delay = Span(self.rng.choice([1, 1000, 10_000]).unwrap_or_default());
+            self.try_world(|world| world.restart_container(&name, &Exit::with_code(0), delay));
+        }
         self.report_engine_violation(violation);
         for (after, input) in inputs {
             self.schedule(

@@ -119,3 +119,12 @@ quota-storm:
     - file: core/src/snapshot/groups.rs
       text: let limit = self.slow_start?;
       becomes: let limit = self.slow_start.filter(|_| !PLANTED)?;
+
+fix-waits-for-backoff:
+  rule: FAIL-2
+  what: a new template waits for the backoff of the old one
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/desired.rs
+      text: state.forget_template_failures();
+      becomes: if !PLANTED { state.forget_template_failures(); }

@@ -26,3 +26,12 @@ idle-never-expires:
     - file: core/src/snapshot/record/worker.rs
       text: if expires_at <= now {
       becomes: if expires_at <= now && !PLANTED {
+
+worker-goes-before-pending:
+  rule: WORK
+  what: a lower target removes an idle worker and keeps a pending pod
+  found-by: [scenarios]
+  edits:
+    - file: core/src/reconcile/shrink.rs
+      text: excess = excess.min(above_pending);
+      becomes: if !PLANTED { excess = excess.min(above_pending); }

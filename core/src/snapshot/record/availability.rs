@@ -15,6 +15,13 @@ impl Executor {
             return self.started_successfully(config, now);
         }
         let ready_since = self.ready_since().ok_or(None)?;
+        if let Some(service) = config.service(&self.group) {
+            self.started_successfully(config, now)?;
+            let available_at = ready_since.after(service.min_ready);
+            return (available_at <= now)
+                .then_some(())
+                .ok_or(Some(available_at));
+        }
         let available_at = ready_since.after(config.failing.healthy_after);
         match config.engine {
             EngineMode::Registering => self.started_successfully(config, now),

@@ -4,6 +4,7 @@ mod availability;
 mod lifecycle;
 mod pod;
 mod resize;
+mod service;
 mod start_deadline;
 mod worker;
 mod write;
@@ -11,6 +12,7 @@ mod write;
 pub(crate) use self::{
     lifecycle::{DeferredRequest, Disruption, Lifecycle, TerminationReason},
     pod::{ContainerError, ContainerReport, CreateResponse, Pod, PodDetails, Seen, StartupPhase},
+    service::ServiceWorker,
     start_deadline::StartDeadline,
     worker::Worker,
     write::{Sent, Write, WriteKind},
@@ -72,6 +74,8 @@ pub(crate) struct Executor {
     pub quick_exits: u8,
     /// ROLL: whether the executor was created from a template that the group no longer has.
     pub outdated: bool,
+    /// SERVICE: whether the executor was already outdated when it was created.
+    pub is_restored: bool,
     /// How the executor's template relates to the one in use (NEXT).
     #[serde(rename = "choice")]
     pub template_status: TemplateStatus,
@@ -201,10 +205,12 @@ impl Executor {
     }
 
     /// Returns whether the engine can use the executor: it has registered or, with `engine: none`,
-    /// is running (SHRINK-2).
+    /// is running (SHRINK-2). So is a running worker of a service that may never report (SERVICE).
     pub fn is_ready(&self, config: &Config) -> bool {
         match config.engine {
-            EngineMode::Registering => self.is_registered(),
+            EngineMode::Registering => {
+                self.is_registered() || self.is_silent() && self.is_running()
+            }
             EngineMode::None => self.is_running(),
         }
     }
@@ -251,7 +257,7 @@ impl Executor {
     /// the time at which it will have, if that only requires waiting.
     pub fn started_successfully(&self, config: &Config, now: Time) -> Result<(), Option<Time>> {
         let healthy_at = match (config.engine, self.seen()) {
-            (EngineMode::Registering, _) if self.is_registered() => return Ok(()),
+            (EngineMode::Registering, _) if self.is_ready(config) => return Ok(()),
             (EngineMode::None, Some(seen)) if seen.class == Class::Running => {
                 seen.since.after(config.failing.healthy_after)
             }

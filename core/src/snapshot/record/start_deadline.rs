@@ -78,6 +78,8 @@ impl Executor {
                 // that its old template requests may never become available. WORK: unlike
                 // a rollout's delete, this one fails if the pod has started and may have a task.
                 let may_go = !seen.on_node || self.is_self_reporting(config);
+                // SERVICE: the rollout decides which outdated workers it still needs.
+                let may_go = may_go && !self.is_in_service(config);
                 if self.outdated && may_go && config.group(&self.group).roll.on_change {
                     return StartDeadline::Expired(Cause::Rolled);
                 }
@@ -114,7 +116,10 @@ impl Executor {
                 }
                 (deadline, WakeReason::StartTimeout)
             }
-            Class::Running if self.may_have_reported_elsewhere(config) => {
+            // SERVICE: a probed worker may be too busy to respond.
+            Class::Running
+                if self.may_have_reported_elsewhere(config) || self.is_in_service(config) =>
+            {
                 return StartDeadline::Unlimited;
             }
             Class::Running if config.engine == EngineMode::Registering => {
@@ -135,7 +140,8 @@ impl Executor {
         let waiting = waiting.filter(|_| seen.class == Class::Pending);
         let stuck = waiting.and_then(|waiting| {
             let reason = waiting.reason.clone()?;
-            if waiting.permanent {
+            // SERVICE: the replacement would fail in the same way, so the pod stays to show why.
+            if waiting.permanent && !self.is_in_service(config) {
                 return Some((Time(0), reason));
             }
             let timeout = growing.image_pull_patience?;

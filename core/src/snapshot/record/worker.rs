@@ -1,6 +1,6 @@
 //! WORK: the state of an executor that reports on itself, and the deadlines that follow from it.
 
-use super::{EngineState, Executor, Lifecycle};
+use super::{EngineState, Executor, Lifecycle, ServiceWorker};
 use crate::{
     config::Config,
     output::{Cause, Why},
@@ -22,6 +22,7 @@ pub(crate) struct Worker {
     /// Whether the lease was acquired again after the executor was created. The worker may have
     /// reported to another controller in between.
     pub inherited: bool,
+    pub service: ServiceWorker,
 }
 
 impl Worker {
@@ -79,8 +80,9 @@ impl Executor {
         }
     }
 
-    /// Expires a stale `idle`, and ends the drain of an idle worker that cannot confirm.
+    /// Expires a stale `idle`, and ends the drain of a worker that cannot confirm.
     pub fn apply_worker_transitions(&mut self, config: &Config, now: Time) {
+        self.finish_service_drain(config, now);
         let Some(expires_at) = self.idle_expires_at(config) else {
             return;
         };

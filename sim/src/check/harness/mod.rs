@@ -550,6 +550,10 @@ impl Harness {
                     .position(|fallback| fallback.template == *template);
                 let nth = nth.map(|nth| (*executor, nth as u64 + 1));
                 observed.fallback.extend(nth);
+                let service = self.config.service(group);
+                if service.is_some_and(|service| service.previous_template == Some(*template)) {
+                    observed.restore.insert(*executor);
+                }
                 let state = self.controller.snapshot().executor(*executor);
                 let grant = state.map(|state| state.grant()).unwrap_or_default();
                 observed

@@ -1,0 +1,207 @@
+//! SERVICE: scale-in and rollouts of a group that is kept like a Deployment.
+//!
+//! The plan follows from counts alone. A rollout keeps as many outdated workers as its floor needs,
+//! removes the others, and fills the room below its ceiling. Draining workers are in neither count.
+
+use super::{GroupSummary, Planner, zones::Zones};
+use crate::{
+    config::Config,
+    details::Reason,
+    output::Why,
+    plan::{Class, WakeReason},
+    service::Service,
+    snapshot::{
+        groups::GroupState,
+        record::{Executor, Write},
+    },
+    types::{ExecutorId, Moment, Time},
+};
+use std::cmp::Reverse;
+
+/// What a rollout to a new template has to do now.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Rollout {
+    /// Outdated workers that the floor does not need.
+    pub outdated_excess: u64,
+    /// Workers of the current template above the target or the ceiling.
+    pub updated_excess: u64,
+    /// Workers to create from the previous template, because the floor needs them.
+    pub outdated_missing: u64,
+    /// Workers to create from the current template.
+    pub updated_missing: u64,
+    /// Number of workers that may exceed the target.
+    pub surge: u64,
+    pub previous_template: Option<u64>,
+}
+
+impl Rollout {
+    /// Returns the group's rollout, or `None` if it has none.
+    pub fn of(service: &Service, state: &GroupState, target: u64, template: u64) -> Option<Self> {
+        let (progress, tally) = (state.service, &state.tally);
+        let can_restore = !progress.is_complete && !progress.previous_has_failed;
+        let previous = service.previous_template;
+        let previous_template = previous.filter(|previous| can_restore && *previous != template);
+        let (current, outdated) = (u64::from(tally.counting), u64::from(tally.outdated));
+        if target == 0 || outdated == 0 && previous_template.is_none() {
+            return None;
+        }
+        let surge = service.surge(target);
+        let floor = target.saturating_sub(service.unavailable(target));
+        let ceiling = target.saturating_add(surge);
+        let available = progress.updated_available(service, tally);
+        let outdated_excess = outdated.saturating_sub(floor.saturating_sub(available.into()));
+        // A new worker that is briefly unavailable, or not available yet, must not bring an outdated
+        // one back.
+        let serving = (available + tally.updated_settling).max(progress.most_available);
+        let needed = floor.saturating_sub(serving.into());
+        let restorable = previous_template.map_or(0, |_| needed.saturating_sub(outdated));
+        let (updated, room) = (current - outdated, ceiling.saturating_sub(current));
+        let outdated_missing = restorable.min(room);
+        let above_ceiling = (current - outdated_excess).saturating_sub(ceiling);
+        Some(Self {
+            outdated_excess,
+            updated_excess: updated.saturating_sub(target).max(above_ceiling),
+            outdated_missing,
+            updated_missing: target.saturating_sub(updated).min(room - outdated_missing),
+            surge: surge.min(outdated),
+            previous_template,
+        })
+    }
+}
+
+/// How useful a worker is. The least useful ones are removed first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Usefulness {
+    /// The create was refused, so there is no pod.
+    Refused,
+    /// The outcome of the create is not known yet.
+    Requested,
+    Queued,
+    Unscheduled,
+    Pending,
+    Unavailable,
+    /// The pod is Ready, but its worker has never reported.
+    Silent,
+    Idle,
+    Busy,
+}
+
+impl Usefulness {
+    fn of(executor: &Executor, config: &Config, now: Time) -> Self {
+        match executor.class() {
+            _ if executor.needs_drain(config) => match executor.availability(config, now) {
+                Err(_) => Self::Unavailable,
+                Ok(()) if !executor.is_registered() => Self::Silent,
+                Ok(()) if executor.is_idle_worker() => Self::Idle,
+                Ok(()) => Self::Busy,
+            },
+            _ if matches!(executor.write.failed_create(), Some((_, false))) => Self::Refused,
+            Some(Class::Requested) => Self::Requested,
+            _ if executor.is_queued() => Self::Queued,
+            _ if executor.node.is_none() => Self::Unscheduled,
+            _ => Self::Pending,
+        }
+    }
+}
+
+impl Planner<'_> {
+    /// Removes the workers that a service's target and rollout do not need.
+    pub(super) fn remove_service_excess(&mut self, summary: &GroupSummary<'_>, service: &Service) {
+        let Some(rollout) = summary.rollout else {
+            let victims = self.least_useful(summary, summary.excess(), |_| true);
+            return self.remove_workers(summary, victims, Why::Shrink1);
+        };
+        let mut victims = self.least_useful(summary, rollout.outdated_excess, |it| it.outdated);
+        let draining = u64::from(summary.state.tally.finishing_tasks);
+        let allowed = service.draining(summary.target).saturating_sub(draining);
+        let not_busy = victims.partition_point(|(usefulness, _)| *usefulness < Usefulness::Busy);
+        victims.truncate(not_busy.saturating_add(usize::try_from(allowed).unwrap_or(usize::MAX)));
+        self.remove_workers(summary, victims, Why::Roll);
+        let victims = self.least_useful(summary, rollout.updated_excess, |it| !it.outdated);
+        self.remove_workers(summary, victims, Why::Shrink1);
+    }
+
+    /// Returns the `count` least useful of the group's current workers that match `filter`. Among
+    /// equals, those in the fullest zone go first, then outdated ones, then the youngest.
+    fn least_useful(
+        &self,
+        summary: &GroupSummary<'_>,
+        count: u64,
+        filter: impl Fn(&Executor) -> bool,
+    ) -> Vec<(Usefulness, ExecutorId)> {
+        if count == 0 {
+            return Vec::new();
+        }
+        let workers = self.snapshot.executors.iter().filter(|(_, executor)| {
+            executor.group == *summary.group && executor.counts() && filter(executor)
+        });
+        let key = |(id, executor): (&ExecutorId, &Executor)| {
+            let created_at = executor.created_at().unwrap_or(Moment::LAST);
+            let usefulness = Usefulness::of(executor, self.config, self.gate.now);
+            (usefulness, !executor.outdated, Reverse((created_at, *id)))
+        };
+        let mut ranked: Vec<_> = workers.map(key).collect();
+        ranked.sort_unstable();
+        let mut zones = Zones::new(self.snapshot, summary.group);
+        let ordered = ranked.chunk_by(|a, b| a.0 == b.0).flat_map(|equals| {
+            let ids = equals.iter().map(|(.., Reverse((_, id)))| *id);
+            let ids = match &mut zones {
+                Some(zones) => zones.balanced_order(ids),
+                None => ids.collect(),
+            };
+            ids.into_iter().map(|id| (equals[0].0, id))
+        });
+        let count = usize::try_from(count).unwrap_or(usize::MAX);
+        ordered.take(count).collect()
+    }
+
+    /// Drains the victims that may have a task, and deletes the others at their known revision. A
+    /// victim with an open write stays for now, and no more useful worker goes in its place.
+    fn remove_workers(
+        &mut self,
+        summary: &GroupSummary<'_>,
+        victims: Vec<(Usefulness, ExecutorId)>,
+        rule: Why,
+    ) {
+        let snapshot = self.snapshot;
+        for (usefulness, id) in victims {
+            let Some(executor) = snapshot.executors.get(&id) else {
+                continue;
+            };
+            match usefulness {
+                _ if self.is_deleted_by_plan(id) => {}
+                Usefulness::Refused => self.plan.withdrawn.push(id),
+                Usefulness::Requested => {}
+                Usefulness::Queued | Usefulness::Unscheduled | Usefulness::Pending => {
+                    let is_settled = executor.write == Write::None && executor.revision().is_some();
+                    if is_settled && self.slots > 0 && !self.check_paused() {
+                        self.delete(id, executor, executor.revision(), rule);
+                    }
+                }
+                _ if rule == Why::Roll => self.plan.rolled.push((id, summary.group.clone())),
+                _ => self.plan.released.push(id),
+            }
+        }
+    }
+
+    /// Reports the current template as stalled if it has not reached the target, and has made no
+    /// progress for `progress_timeout`. Returns whether it is still on its way there.
+    pub(super) fn check_service_progress(
+        &mut self,
+        index: usize,
+        summary: &GroupSummary<'_>,
+    ) -> bool {
+        let (state, roll) = (summary.state, &self.config.group(summary.group).roll);
+        let is_waiting = summary.rollout.is_some() || !state.service.is_complete;
+        if let Some(timeout) = roll.progress_timeout.filter(|_| is_waiting) {
+            let leading_since = self.snapshot.leadership.since;
+            let stalled_at = state.rollout_progress_at.max(leading_since).after(timeout);
+            let waiting = u64::from(state.tally.outdated).max(1);
+            match stalled_at <= self.gate.now {
+                true => self.record_shortfall(index, Reason::RolloutStalled, waiting, None),
+                false => self.wake_at(stalled_at, WakeReason::Roll),
+            }
+        }
+        is_waiting
+    }
+}

@@ -1,0 +1,133 @@
+//! SERVICE: when a worker whose container can restart is known to have no task.
+//!
+//! A restarted process does not know what its predecessor promised. A chosen worker is therefore
+//! deleted only at the revision that the evidence refers to.
+
+use super::{DeferredRequest, EngineState, Executor, Lifecycle, Write};
+use crate::{
+    config::Config,
+    observed::{RecordedState, Stopped, WorkerView},
+    output::Why,
+    plan::Class,
+    types::{Stamp, Time},
+};
+use serde::{Deserialize, Serialize};
+
+/// What the controller knows about a worker of a service.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ServiceWorker {
+    pub view: WorkerView,
+    /// When the latest restart was observed.
+    pub restarted_at: Option<Time>,
+    /// When the latest report arrived, even if it was out of order, and whether it was `idle`.
+    pub heard: Option<(Time, bool)>,
+    /// Whether the current process has reported `drained`.
+    pub is_drained: bool,
+    /// When the drain began, for the case that the delete is canceled.
+    pub notified_at: Option<Stamp>,
+}
+
+impl Executor {
+    pub fn is_in_service(&self, config: &Config) -> bool {
+        config.service(&self.group).is_some()
+    }
+
+    /// Returns whether the pod records that its worker has never been granted a task.
+    pub fn is_silent(&self) -> bool {
+        self.worker().service.view.recorded == RecordedState::Silent
+    }
+
+    /// Returns whether the worker's container is waiting to be restarted.
+    pub fn is_stopped(&self) -> bool {
+        self.worker().service.view.stopped == Stopped::Worker
+    }
+
+    /// Applies a newer observation of the pod.
+    pub fn observe_worker(&mut self, now: Time, mut view: WorkerView) {
+        let before = self.worker().service.view;
+        // The worker may have been granted a task while this record was being written.
+        if view.recorded == RecordedState::Silent && self.is_registered() && !self.is_silent() {
+            view.recorded = RecordedState::Unknown;
+        }
+        let has_restarted = view.restarts.unwrap_or(0) != before.restarts.unwrap_or(0);
+        if view != before {
+            self.with_extra(|extra| {
+                let worker = &mut extra.worker;
+                worker.service.view = view;
+                if has_restarted {
+                    worker.sequence = 0;
+                    (worker.service.restarted_at, worker.service.is_drained) = (Some(now), false);
+                }
+            });
+        }
+        // The worker has reported to an earlier incarnation.
+        let is_adopted = view.recorded.has_reported() && self.is_running();
+        if is_adopted && !self.is_registered() && self.counts() {
+            self.engine = EngineState::Registered {
+                at: now,
+                idle: None,
+            };
+        }
+    }
+
+    /// Returns whether a report that arrives now may have been sent before the latest restart.
+    pub fn may_hear_previous_process(&self, config: &Config, now: Time) -> bool {
+        let restart = self.worker().service.restarted_at;
+        let restart = restart.zip(config.self_reporting(&self.group));
+        restart.is_some_and(|(at, workers)| now < at.after(workers.report_timeout))
+    }
+
+    /// Returns from when a chosen worker is known to have no task, or `None` if it may have one.
+    pub fn without_task_at(&self, config: &Config) -> Option<Time> {
+        let Lifecycle::Draining {
+            notified_at: Some(notified_at),
+            rule,
+            ..
+        } = self.lifecycle
+        else {
+            return None;
+        };
+        let workers = config.self_reporting(&self.group)?;
+        let class = self.class().filter(|_| rule != Why::End1)?;
+        if workers.service.is_none() || !matches!(class, Class::Running | Class::Pending) {
+            return None;
+        }
+        let worker = self.worker().service;
+        let has_never_worked = self.is_silent() && !self.is_registered();
+        if worker.is_drained || self.is_stopped() || has_never_worked || class == Class::Pending {
+            return Some(Time(0));
+        }
+        // A worker that is silent during its tasks asks before each one. If it was idle, or has been
+        // told to stop, its silence means that the stopped container is its own.
+        let (heard_at, was_idle) = worker.heard?;
+        let has_no_grant = was_idle || heard_at > Time::from(notified_at);
+        (worker.view.stopped == Stopped::Unknown && has_no_grant)
+            .then(|| heard_at.after(workers.report_timeout))
+    }
+
+    /// Marks a chosen worker without a task for deletion at its pod's current revision. If the pod
+    /// changes first, the drain continues.
+    pub fn finish_service_drain(&mut self, config: &Config, now: Time) {
+        // After a failed precondition, the next delete waits for a newer revision.
+        let is_due =
+            self.write == Write::None && self.without_task_at(config).is_some_and(|at| at <= now);
+        if is_due
+            && let Lifecycle::Draining {
+                rule,
+                cause,
+                notified_at,
+                ..
+            } = self.lifecycle.clone()
+        {
+            self.with_extra(|extra| extra.worker.service.notified_at = notified_at);
+            self.lifecycle = Lifecycle::MarkedForDeletion {
+                rule,
+                precondition: self.revision(),
+                drained: true,
+                deferred: Some(Box::new(DeferredRequest::Release(rule, cause.clone()))),
+                cause,
+            };
+        }
+    }
+}

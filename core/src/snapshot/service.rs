@@ -1,0 +1,96 @@
+//! SERVICE: a group's rollout progress, the delays after its failures, and its detached pods.
+
+use super::{
+    Reducer, Scope,
+    groups::{GroupState, Tally},
+    record::Executor,
+};
+use crate::{
+    output::Cause,
+    service::Service,
+    types::{Time, Uid},
+};
+use serde::{Deserialize, Serialize};
+
+/// Maximum number of detached pods that are remembered.
+const MAX_DETACHED: usize = 1000;
+
+/// The state of a group that is a service.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ServiceState {
+    /// Whether a worker has reported since the group's target was last 0.
+    has_reports: bool,
+    /// The most workers of the current template that were available together, at this target.
+    pub most_available: u32,
+    /// Whether the available workers of the current template have ever reached the target.
+    pub is_complete: bool,
+    /// Whether a worker that replaced one of the previous template has failed.
+    pub previous_has_failed: bool,
+}
+
+impl ServiceState {
+    /// Returns the number of Ready workers of the current template that are not available, because
+    /// they have not reported.
+    pub fn awaiting_reports(self, service: &Service, tally: &Tally) -> u32 {
+        tally.updated_silent * u32::from(self.has_reports && service.wait_for_reports)
+    }
+
+    /// Returns the number of available workers of the current template.
+    pub fn updated_available(self, service: &Service, tally: &Tally) -> u32 {
+        tally.updated_available - self.awaiting_reports(service, tally)
+    }
+}
+
+impl GroupState {
+    /// Updates the progress of the rollout. Must be called after each change to the tally.
+    pub fn track_service(&mut self, service: &Service, now: Time) {
+        let (target, state) = (self.target(), &mut self.service);
+        state.has_reports = self.tally.reported > 0 || state.has_reports && target > 0;
+        let available = state.updated_available(service, &self.tally);
+        if available > state.most_available {
+            (state.most_available, self.rollout_progress_at) = (available, now);
+        }
+        state.is_complete |= u64::from(available) >= target;
+    }
+
+    /// Restarts the tracking of the rollout after the target or the template has changed.
+    pub fn restart_service(&mut self, service: &Service, now: Time, is_new_template: bool) {
+        self.service.most_available = 0;
+        if is_new_template {
+            (self.service.is_complete, self.service.previous_has_failed) = (false, false);
+            self.rolls.clear();
+        }
+        self.track_service(service, now);
+    }
+}
+
+impl<S: Scope> Reducer<'_, S> {
+    /// Delays the replacement of a worker that has failed, and of no other. The delay grows with
+    /// each consecutive failure in the same slot.
+    pub(super) fn delay_replacement(&mut self, executor: &Executor, cause: &Cause) {
+        let has_not_worked = *cause == Cause::Completed && !executor.is_registered();
+        if !cause.is_failure() && !has_not_worked {
+            return;
+        }
+        let (failing, now) = (&self.config.failing, self.now);
+        let age = executor.created_at().map(|at| at.age(now));
+        let is_repeat = age.is_none_or(|age| age < failing.backoff_window);
+        let state = self.groups.get_or_new(&executor.group);
+        if executor.outdated {
+            state.service.previous_has_failed |= executor.is_restored;
+            return;
+        }
+        let exits = executor.quick_exits * u8::from(is_repeat);
+        state.restart_backoff.record_exit(failing, now, exits);
+        state.restart_backoff.truncate(state.target());
+    }
+
+    /// Remembers a pod that has lost the fleet's label, so that it is adopted if the label returns.
+    pub(super) fn remember_detached(&mut self, uid: &Uid) {
+        if self.detached.len() == MAX_DETACHED {
+            self.detached.remove_min();
+        }
+        self.detached.insert(uid.clone());
+    }
+}

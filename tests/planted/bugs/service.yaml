@@ -1,0 +1,118 @@
+# Bugs planted in SERVICE: workers that are kept like the pods of a Deployment.
+
+stopped-worker-stays:
+  rule: SERVICE
+  what: a chosen worker that has exited is restarted instead of deleted
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/record/service.rs
+      text: worker.is_drained || self.is_stopped() ||
+      becomes: worker.is_drained || self.is_stopped() && !PLANTED ||
+
+any-exit-confirms:
+  rule: SERVICE
+  what: the exit of any container counts as the confirmation of a chosen worker
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/record/service.rs
+      text: self.worker().service.view.stopped == Stopped::Worker
+      becomes: self.worker().service.view.stopped == Stopped::Worker || PLANTED && self.worker().service.view.stopped == Stopped::Unknown
+
+restart-keeps-sequence:
+  rule: SERVICE
+  what: the reports of a restarted worker are ignored as delayed ones
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/record/service.rs
+      text: worker.sequence = 0;
+      becomes: if !PLANTED { worker.sequence = 0; }
+
+late-confirmation-counts:
+  rule: SERVICE
+  what: a confirmation from before a restart removes the restarted worker
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/record/service.rs
+      text: restart.is_some_and(|(at, workers)|
+      becomes: "!PLANTED && restart.is_some_and(|(at, workers)|"
+
+task-before-record:
+  rule: SERVICE
+  what: a worker is granted a task while its pod says that it has never reported
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/workers.rs
+      text: executor.is_stopped() || executor.is_silent();
+      becomes: executor.is_stopped() || executor.is_silent() && !PLANTED;
+
+failure-holds-the-group:
+  rule: SERVICE
+  what: the failures of one worker delay every create of its group
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/service.rs
+      text: state.restart_backoff.record_exit(failing, now, exits);
+      becomes: for _ in 0..1 + 99 * u8::from(PLANTED) { state.restart_backoff.record_exit(failing, now, exits); }
+
+useful-workers-go-first:
+  rule: SERVICE
+  what: scale-in removes the youngest workers, however useful they are
+  found-by: [scenarios]
+  edits:
+    - file: core/src/reconcile/service.rs
+      text: ranked.sort_unstable();
+      becomes: ranked.sort_unstable(); if PLANTED { ranked.sort_unstable_by_key(|key| key.2); }
+
+draining-is-unlimited:
+  rule: SERVICE
+  what: a rollout ignores max_draining
+  found-by: [scenarios]
+  edits:
+    - file: core/src/reconcile/service.rs
+      text: u64::from(summary.state.tally.finishing_tasks);
+      becomes: u64::from(summary.state.tally.finishing_tasks) * u64::from(!PLANTED);
+
+draining-blocks-rollout:
+  rule: SERVICE
+  what: draining workers count toward the surge
+  found-by: [scenarios]
+  edits:
+    - file: core/src/reconcile/service.rs
+      text: (current - outdated, ceiling.saturating_sub(current));
+      becomes: (current - outdated, ceiling.saturating_sub(current + u64::from(tally.leaving) * u64::from(PLANTED)));
+
+silent-release-is-available:
+  rule: SERVICE
+  what: workers that never report replace workers that do
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/service.rs
+      text: self.has_reports && service.wait_for_reports
+      becomes: self.has_reports && service.wait_for_reports && !PLANTED
+
+lost-worker-not-restored:
+  rule: SERVICE
+  what: during a bad release, a lost good worker is not replaced
+  found-by: [scenarios]
+  edits:
+    - file: core/src/reconcile/service.rs
+      text: let can_restore = !progress.is_complete
+      becomes: let can_restore = !PLANTED && !progress.is_complete
+
+adopted-drain-is-forgotten:
+  rule: SERVICE
+  what: a new controller ignores that a pod is marked as draining
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/observe.rs
+      text: view.worker.recorded == RecordedState::Draining &&
+      becomes: view.worker.recorded == RecordedState::Draining && !PLANTED &&
+
+unlabeled-worker-is-deleted:
+  rule: SERVICE
+  what: a pod that loses the fleet's label is deleted
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/observe.rs
+      text: if lost_label && is_service {
+      becomes: if lost_label && is_service && !PLANTED {
