@@ -75,6 +75,22 @@ impl Duration {
     /// # Errors
     /// Returns a message with the expected format if `text` is not a valid duration.
     pub fn parse(text: &str) -> Result<Self, String> {
+        let is_boundary = |at: &usize| {
+            let (before, after) = (text.as_bytes()[at - 1], text.as_bytes()[*at]);
+            before.is_ascii_alphabetic() && after.is_ascii_digit()
+        };
+        let mut bounds = vec![0];
+        bounds.extend((1..text.len()).filter(is_boundary).chain([text.len()]));
+        let mut parts = bounds.windows(2).map(|pair| &text[pair[0]..pair[1]]);
+        let sum = parts.try_fold(0_u64, |sum, part| {
+            let Self(span) = Self::parse_one_unit(part).ok().filter(|_| part != "0")?;
+            sum.checked_add(span.0)
+        });
+        // This gives the message that suits the text as a whole.
+        sum.map_or_else(|| Self::parse_one_unit(text), |sum| Ok(Self(Span(sum))))
+    }
+
+    fn parse_one_unit(text: &str) -> Result<Self, String> {
         let end = text.find(|c: char| !c.is_ascii_digit());
         let (digits, unit) = text.split_at(end.unwrap_or(text.len()));
         let unit_millis = Self::UNITS.iter().find(|(_, name)| *name == unit);
@@ -416,6 +432,7 @@ mod tests {
             ("90s", 90_000),
             ("10m", 600_000),
             ("1h", 3_600_000),
+            ("1h30m", 5_400_000),
             ("0", 0),
             ("0s", 0),
         ] {
@@ -433,7 +450,7 @@ mod tests {
             "-1s",
             "5 s",
             "5d",
-            "1m30s",
+            "1m30",
             "99999999999999999999s",
             "9999999999999999h",
         ] {
