@@ -1,19 +1,20 @@
 //! `evenkeel operator` and `evenkeel crd`.
 
 use crate::{
-    args::{KubeArgs, parse_address},
+    args::{KubeArgs, parse_address, path_parser},
     exit::{CliError, Exit},
     print,
     runtime::runtime,
 };
 use evenkeel::{
     driver::command::{self, Metrics},
+    file::Bytes,
     kube::KubeCluster,
-    operator::{self, OperatorError, Options},
+    operator::{self, OperatorError, Options, Tls},
     template::FieldPath,
 };
 use evenkeel_import::Document;
-use std::net::SocketAddr;
+use std::{net::SocketAddr, path::PathBuf};
 use tokio::signal::unix::{SignalKind, signal};
 
 pub const HELP: &str = "\
@@ -66,9 +67,32 @@ pub struct Args {
     /// URL at which workers reach the --listen address; it must outlast the operator's restarts
     #[arg(long, value_name = "URL", requires = "listen")]
     advertise: Option<String>,
+    /// Also receive reports over HTTPS on this address; give --advertise an https:// URL to use it
+    #[arg(long, value_name = "ADDRESS:PORT", value_parser = parse_address, requires_all = ["listen", "tls_cert_file", "tls_key_file"])]
+    tls_listen: Option<SocketAddr>,
+    /// PEM file containing the certificate chain for --tls-listen; it is reloaded when it changes
+    #[arg(long, value_name = "FILE", value_parser = path_parser(), requires = "tls_listen")]
+    tls_cert_file: Option<PathBuf>,
+    /// PEM file containing the private key for --tls-cert-file
+    #[arg(long, value_name = "FILE", value_parser = path_parser(), requires = "tls_listen")]
+    tls_key_file: Option<PathBuf>,
+    /// PEM file containing the CA that new workers receive in $EVENKEEL_CA_PEM
+    #[arg(long, value_name = "FILE", value_parser = path_parser(), requires = "tls_listen")]
+    tls_ca_file: Option<PathBuf>,
+    /// The operator's own pod, which gets the label evenkeel.dev/leader=true while it leads
+    #[arg(long, value_name = "POD")]
+    leader_pod: Option<String>,
+    /// With --all-namespaces, the memory to share among namespaces, e.g. 1Gi [default: the container's limit]
+    #[arg(long, value_name = "SIZE", value_parser = parse_size, requires = "all_namespaces")]
+    memory_limit: Option<u64>,
     /// Serve only /metrics on this address, without a token, e.g. [::]:7371
     #[arg(long, value_name = "ADDRESS:PORT", value_parser = parse_address)]
     metrics_listen: Option<SocketAddr>,
+}
+
+fn parse_size(text: &str) -> Result<u64, String> {
+    let size = serde_json::from_value(text.into()).map_err(|error| error.to_string());
+    size.map(|Bytes(bytes)| bytes)
 }
 
 /// Prints the CustomResourceDefinition of `Fleet`.
@@ -95,20 +119,27 @@ pub fn operator(args: &Args) -> Result<Exit, CliError> {
             }
         };
         command::raise_nofile_limit();
-        let listen = |address| {
-            command::listen(address).map_err(|reason| format!("--listen {address}: {reason}"))
+        let listen = |flag: &str, address: Option<SocketAddr>| {
+            let bind = |at| command::listen(at).map_err(|reason| format!("{flag} {at}: {reason}"));
+            address.map(bind).transpose()
         };
-        let listener = args.listen.map(listen).transpose()?;
+        let listener = listen("--listen", args.listen)?;
+        let files = args.tls_cert_file.as_ref().zip(args.tls_key_file.as_ref());
+        let tls = listen("--tls-listen", args.tls_listen)?.zip(files);
+        let ca = args.tls_ca_file.as_deref();
+        let tls = tls.map(|(listener, (chain, key))| Tls::load(listener, chain, key, ca));
+        let tls = tls.transpose()?;
         if listener.is_none() {
             print::warning(
-                &"without --listen, workers cannot report; those without a probe count as idle, \
-                  unless they have reported to an earlier operator",
+                &"without --listen, workers cannot report; those without a probe are removed \
+                  without a confirmation, unless they have reported to an earlier operator",
             );
         }
         let cluster = KubeCluster::connect(&args.kube.flags(), "operator").await;
         let cluster = cluster.map_err(|error| error.to_string())?;
         let mut options = Options::default();
         options.all_namespaces = args.all_namespaces;
+        (options.pod, options.memory_limit) = (args.leader_pod.clone(), args.memory_limit);
         let serve_metrics = |address| command::start_metrics_server(address, print::log);
         let metrics_server = args.metrics_listen.map(serve_metrics).transpose()?;
         if metrics_server.is_some() {
@@ -117,7 +148,7 @@ pub fn operator(args: &Args) -> Result<Exit, CliError> {
         }
         let url = args.advertise.as_deref();
         options.url = url.map(|url| url.trim_end_matches('/').to_owned());
-        match operator::run(cluster, listener, options, stop).await {
+        match operator::run(cluster, listener, tls, options, stop).await {
             Ok(()) => Ok(Exit::Success),
             Err(OperatorError::Setup(message)) => Err(CliError(Exit::Unreachable, message)),
             Err(error) => Err(CliError(Exit::Failed, error.to_string())),

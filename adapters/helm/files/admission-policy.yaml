@@ -1,5 +1,5 @@
-# The operator creates a Fleet's pods, so writing a Fleet must require the permission to create them. The scale and status
-# subresources are not matched, so that autoscalers work.
+# The operator creates a Fleet's pods, so writing a Fleet must require the permission to create them. So must writing the specs
+# in its status. The scale subresource is not matched, so that autoscalers work.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -12,11 +12,13 @@ spec:
     - apiGroups: [evenkeel.dev]
       apiVersions: ["*"]
       operations: [CREATE, UPDATE]
-      resources: [fleets]
+      resources: [fleets, fleets/status]
   validations:
   # Changes to metadata are exempt, because the garbage collector has to remove its finalizers.
   - expression: >-
-      (oldObject != null && object.spec == oldObject.spec) ||
+      (oldObject != null && object.spec == oldObject.spec &&
+      object.?status.?acceptedSpec == oldObject.?status.?acceptedSpec &&
+      object.?status.?previousSpec == oldObject.?status.?previousSpec) ||
       authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()
     reason: Forbidden
     message: writing a Fleet requires permission to create pods in its namespace

@@ -38,7 +38,7 @@ spec:
       type: date
     schema:
       openAPIV3Schema:
-        description: "A set of worker pods. Scale-in and rollouts remove only idle workers."
+        description: "A set of worker pods. Scale-in and rollouts let busy workers finish their tasks."
         properties:
           metadata:
             type: object
@@ -46,12 +46,20 @@ spec:
             description: "The desired state."
             properties:
               busyTimeout:
-                description: "How long a lower target or a rollout waits for a chosen worker. Takes a duration in one unit (90s, 10m, 1h), or never. Default: never."
+                description: "How long a lower target or a rollout waits for a chosen worker. Takes a duration (90s, 1h30m), or never. Default: never."
+                pattern: "^(never|0+|([0-9]+(ms|s|m|h))+)$"
                 type: string
               maxPending:
                 description: "Maximum workers that are requested, created or pending. Takes a whole number, or none. Default: none."
+                minimum: 0.0
                 nullable: true
+                pattern: "^(none|[0-9]+)$"
                 x-kubernetes-int-or-string: true
+              minReadySeconds:
+                description: "How long a pod must have been Ready before it counts. Default: 0."
+                format: int32
+                minimum: 0.0
+                type: integer
               probe:
                 description: "For workers that cannot report: an HTTP endpoint that responds with the text busy or idle. It is polled every 5 seconds. No response counts as busy."
                 properties:
@@ -74,7 +82,7 @@ spec:
               replicas:
                 maximum: 1073741824.0
                 default: 1
-                description: "Desired number of workers. Busy workers above it stay until they are idle."
+                description: "Desired number of workers. Busy workers above it finish their tasks first."
                 format: int32
                 minimum: 0.0
                 type: integer
@@ -82,27 +90,3421 @@ spec:
                 description: "How rollouts replace workers."
                 properties:
                   every:
-                    description: "Interval between replacements, even if the template is unchanged. Takes a duration in one unit (90s, 10m, 1h), not 0, or never. Default: never."
+                    description: "Interval between replacements, even if the template is unchanged. Takes a duration (90s, 1h30m), not 0, or never. Default: never."
+                    pattern: "^(never|0+|([0-9]+(ms|s|m|h))+)$"
                     type: string
+                  maxDraining:
+                    description: "While this many workers are finishing their tasks, a rollout stops no further busy one. A number, or a percentage of replicas. Default: 200%."
+                    minimum: 0.0
+                    nullable: true
+                    pattern: "^[0-9]{1,6}%$"
+                    x-kubernetes-int-or-string: true
                   maxSurge:
-                    description: "Maximum workers above the target. 0 requires maxUnavailable. Takes a whole number. Default: 1."
+                    description: "Maximum workers above the target, as a number or a percentage, which is rounded up. Draining workers don't count. Default: 25%."
                     minimum: 0.0
-                    type: integer
+                    nullable: true
+                    pattern: "^[0-9]{1,6}%$"
+                    x-kubernetes-int-or-string: true
                   maxUnavailable:
-                    description: "Maximum workers below the target, for groups without spare quota or capacity. Takes a whole number. Default: 0."
+                    description: "Maximum workers below the target, as a number or a percentage, which is rounded down. Default: 0."
                     minimum: 0.0
-                    type: integer
+                    nullable: true
+                    pattern: "^[0-9]{1,6}%$"
+                    x-kubernetes-int-or-string: true
                   progressTimeout:
-                    description: "Time without progress after which a rollout is reported as stalled. Takes a duration in one unit (90s, 10m, 1h), not 0, or never. Default: 10m."
+                    description: "Time without progress after which a rollout is reported as stalled. Takes a duration (90s, 1h30m), not 0, or never. Default: 10m."
+                    pattern: "^(never|0+|([0-9]+(ms|s|m|h))+)$"
                     type: string
+                  waitForReports:
+                    description: "Whether a new worker must report before it replaces an old one, if any worker reports. Default: true."
+                    type: boolean
                 type: object
+                x-kubernetes-validations:
+                - message: "maxSurge may be 0 only if maxUnavailable is not"
+                  rule: "!has(self.maxSurge) || self.maxSurge != 0 || has(self.maxUnavailable) && self.maxUnavailable != 0"
               startTimeout:
-                description: "A scheduled pod that neither runs nor registers within this time is a startup failure. Takes a duration in one unit (90s, 10m, 1h), not 0, or never. Default: 10m."
+                description: "A scheduled pod that neither runs nor registers within this time is a startup failure. Takes a duration (90s, 1h30m), not 0, or never. Default: never."
+                pattern: "^(never|0+|([0-9]+(ms|s|m|h))+)$"
                 type: string
               template:
-                description: "The pod template, as in a Deployment. A change starts a rollout. A worker that exits is replaced by a new pod."
+                description: "The pod template, as in a Deployment. A change starts a rollout. With restartPolicy: Never, a worker that exits is replaced by a new pod."
+                properties:
+                  metadata:
+                    nullable: true
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        nullable: true
+                        type: object
+                      creationTimestamp:
+                        nullable: true
+                        type: string
+                      finalizers:
+                        items:
+                          type: string
+                        nullable: true
+                        type: array
+                      labels:
+                        additionalProperties:
+                          type: string
+                        nullable: true
+                        type: object
+                    type: object
+                  spec:
+                    nullable: true
+                    properties:
+                      activeDeadlineSeconds:
+                        nullable: true
+                        type: integer
+                      affinity:
+                        nullable: true
+                        properties:
+                          nodeAffinity:
+                            nullable: true
+                            properties:
+                              preferredDuringSchedulingIgnoredDuringExecution:
+                                items:
+                                  properties:
+                                    preference:
+                                      nullable: true
+                                      properties:
+                                        matchExpressions:
+                                          items:
+                                            properties:
+                                              key:
+                                                nullable: true
+                                                type: string
+                                              operator:
+                                                nullable: true
+                                                type: string
+                                              values:
+                                                items:
+                                                  type: string
+                                                nullable: true
+                                                type: array
+                                            type: object
+                                          nullable: true
+                                          type: array
+                                        matchFields:
+                                          items:
+                                            properties:
+                                              key:
+                                                nullable: true
+                                                type: string
+                                              operator:
+                                                nullable: true
+                                                type: string
+                                              values:
+                                                items:
+                                                  type: string
+                                                nullable: true
+                                                type: array
+                                            type: object
+                                          nullable: true
+                                          type: array
+                                      type: object
+                                    weight:
+                                      nullable: true
+                                      type: integer
+                                  type: object
+                                nullable: true
+                                type: array
+                              requiredDuringSchedulingIgnoredDuringExecution:
+                                nullable: true
+                                properties:
+                                  nodeSelectorTerms:
+                                    items:
+                                      properties:
+                                        matchExpressions:
+                                          items:
+                                            properties:
+                                              key:
+                                                nullable: true
+                                                type: string
+                                              operator:
+                                                nullable: true
+                                                type: string
+                                              values:
+                                                items:
+                                                  type: string
+                                                nullable: true
+                                                type: array
+                                            type: object
+                                          nullable: true
+                                          type: array
+                                        matchFields:
+                                          items:
+                                            properties:
+                                              key:
+                                                nullable: true
+                                                type: string
+                                              operator:
+                                                nullable: true
+                                                type: string
+                                              values:
+                                                items:
+                                                  type: string
+                                                nullable: true
+                                                type: array
+                                            type: object
+                                          nullable: true
+                                          type: array
+                                      type: object
+                                    nullable: true
+                                    type: array
+                                type: object
+                            type: object
+                          podAffinity:
+                            nullable: true
+                            properties:
+                              preferredDuringSchedulingIgnoredDuringExecution:
+                                items:
+                                  properties:
+                                    podAffinityTerm:
+                                      nullable: true
+                                      properties:
+                                        labelSelector:
+                                          nullable: true
+                                          properties:
+                                            matchExpressions:
+                                              items:
+                                                properties:
+                                                  key:
+                                                    nullable: true
+                                                    type: string
+                                                  operator:
+                                                    nullable: true
+                                                    type: string
+                                                  values:
+                                                    items:
+                                                      type: string
+                                                    nullable: true
+                                                    type: array
+                                                type: object
+                                              nullable: true
+                                              type: array
+                                            matchLabels:
+                                              additionalProperties:
+                                                type: string
+                                              nullable: true
+                                              type: object
+                                          type: object
+                                        matchLabelKeys:
+                                          items:
+                                            type: string
+                                          nullable: true
+                                          type: array
+                                        mismatchLabelKeys:
+                                          items:
+                                            type: string
+                                          nullable: true
+                                          type: array
+                                        namespaceSelector:
+                                          nullable: true
+                                          properties:
+                                            matchExpressions:
+                                              items:
+                                                properties:
+                                                  key:
+                                                    nullable: true
+                                                    type: string
+                                                  operator:
+                                                    nullable: true
+                                                    type: string
+                                                  values:
+                                                    items:
+                                                      type: string
+                                                    nullable: true
+                                                    type: array
+                                                type: object
+                                              nullable: true
+                                              type: array
+                                            matchLabels:
+                                              additionalProperties:
+                                                type: string
+                                              nullable: true
+                                              type: object
+                                          type: object
+                                        namespaces:
+                                          items:
+                                            type: string
+                                          nullable: true
+                                          type: array
+                                        topologyKey:
+                                          nullable: true
+                                          type: string
+                                      type: object
+                                    weight:
+                                      nullable: true
+                                      type: integer
+                                  type: object
+                                nullable: true
+                                type: array
+                              requiredDuringSchedulingIgnoredDuringExecution:
+                                items:
+                                  properties:
+                                    labelSelector:
+                                      nullable: true
+                                      properties:
+                                        matchExpressions:
+                                          items:
+                                            properties:
+                                              key:
+                                                nullable: true
+                                                type: string
+                                              operator:
+                                                nullable: true
+                                                type: string
+                                              values:
+                                                items:
+                                                  type: string
+                                                nullable: true
+                                                type: array
+                                            type: object
+                                          nullable: true
+                                          type: array
+                                        matchLabels:
+                                          additionalProperties:
+                                            type: string
+                                          nullable: true
+                                          type: object
+                                      type: object
+                                    matchLabelKeys:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                    mismatchLabelKeys:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                    namespaceSelector:
+                                      nullable: true
+                                      properties:
+                                        matchExpressions:
+                                          items:
+                                            properties:
+                                              key:
+                                                nullable: true
+                                                type: string
+                                              operator:
+                                                nullable: true
+                                                type: string
+                                              values:
+                                                items:
+                                                  type: string
+                                                nullable: true
+                                                type: array
+                                            type: object
+                                          nullable: true
+                                          type: array
+                                        matchLabels:
+                                          additionalProperties:
+                                            type: string
+                                          nullable: true
+                                          type: object
+                                      type: object
+                                    namespaces:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                    topologyKey:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                nullable: true
+                                type: array
+                            type: object
+                          podAntiAffinity:
+                            nullable: true
+                            properties:
+                              preferredDuringSchedulingIgnoredDuringExecution:
+                                items:
+                                  properties:
+                                    podAffinityTerm:
+                                      nullable: true
+                                      properties:
+                                        labelSelector:
+                                          nullable: true
+                                          properties:
+                                            matchExpressions:
+                                              items:
+                                                properties:
+                                                  key:
+                                                    nullable: true
+                                                    type: string
+                                                  operator:
+                                                    nullable: true
+                                                    type: string
+                                                  values:
+                                                    items:
+                                                      type: string
+                                                    nullable: true
+                                                    type: array
+                                                type: object
+                                              nullable: true
+                                              type: array
+                                            matchLabels:
+                                              additionalProperties:
+                                                type: string
+                                              nullable: true
+                                              type: object
+                                          type: object
+                                        matchLabelKeys:
+                                          items:
+                                            type: string
+                                          nullable: true
+                                          type: array
+                                        mismatchLabelKeys:
+                                          items:
+                                            type: string
+                                          nullable: true
+                                          type: array
+                                        namespaceSelector:
+                                          nullable: true
+                                          properties:
+                                            matchExpressions:
+                                              items:
+                                                properties:
+                                                  key:
+                                                    nullable: true
+                                                    type: string
+                                                  operator:
+                                                    nullable: true
+                                                    type: string
+                                                  values:
+                                                    items:
+                                                      type: string
+                                                    nullable: true
+                                                    type: array
+                                                type: object
+                                              nullable: true
+                                              type: array
+                                            matchLabels:
+                                              additionalProperties:
+                                                type: string
+                                              nullable: true
+                                              type: object
+                                          type: object
+                                        namespaces:
+                                          items:
+                                            type: string
+                                          nullable: true
+                                          type: array
+                                        topologyKey:
+                                          nullable: true
+                                          type: string
+                                      type: object
+                                    weight:
+                                      nullable: true
+                                      type: integer
+                                  type: object
+                                nullable: true
+                                type: array
+                              requiredDuringSchedulingIgnoredDuringExecution:
+                                items:
+                                  properties:
+                                    labelSelector:
+                                      nullable: true
+                                      properties:
+                                        matchExpressions:
+                                          items:
+                                            properties:
+                                              key:
+                                                nullable: true
+                                                type: string
+                                              operator:
+                                                nullable: true
+                                                type: string
+                                              values:
+                                                items:
+                                                  type: string
+                                                nullable: true
+                                                type: array
+                                            type: object
+                                          nullable: true
+                                          type: array
+                                        matchLabels:
+                                          additionalProperties:
+                                            type: string
+                                          nullable: true
+                                          type: object
+                                      type: object
+                                    matchLabelKeys:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                    mismatchLabelKeys:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                    namespaceSelector:
+                                      nullable: true
+                                      properties:
+                                        matchExpressions:
+                                          items:
+                                            properties:
+                                              key:
+                                                nullable: true
+                                                type: string
+                                              operator:
+                                                nullable: true
+                                                type: string
+                                              values:
+                                                items:
+                                                  type: string
+                                                nullable: true
+                                                type: array
+                                            type: object
+                                          nullable: true
+                                          type: array
+                                        matchLabels:
+                                          additionalProperties:
+                                            type: string
+                                          nullable: true
+                                          type: object
+                                      type: object
+                                    namespaces:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                    topologyKey:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                nullable: true
+                                type: array
+                            type: object
+                        type: object
+                      automountServiceAccountToken:
+                        nullable: true
+                        type: boolean
+                      containers:
+                        items:
+                          properties:
+                            name:
+                              type: string
+                            image:
+                              nullable: true
+                              type: string
+                            args:
+                              items:
+                                type: string
+                              nullable: true
+                              type: array
+                            command:
+                              items:
+                                type: string
+                              nullable: true
+                              type: array
+                            env:
+                              items:
+                                properties:
+                                  name:
+                                    type: string
+                                  value:
+                                    nullable: true
+                                    type: string
+                                  valueFrom:
+                                    nullable: true
+                                    properties:
+                                      configMapKeyRef:
+                                        nullable: true
+                                        properties:
+                                          name:
+                                            nullable: true
+                                            type: string
+                                          key:
+                                            nullable: true
+                                            type: string
+                                          optional:
+                                            nullable: true
+                                            type: boolean
+                                        type: object
+                                      fieldRef:
+                                        nullable: true
+                                        properties:
+                                          apiVersion:
+                                            nullable: true
+                                            type: string
+                                          fieldPath:
+                                            nullable: true
+                                            type: string
+                                        type: object
+                                      fileKeyRef:
+                                        nullable: true
+                                        properties:
+                                          path:
+                                            nullable: true
+                                            type: string
+                                          key:
+                                            nullable: true
+                                            type: string
+                                          optional:
+                                            nullable: true
+                                            type: boolean
+                                          volumeName:
+                                            nullable: true
+                                            type: string
+                                        type: object
+                                      resourceFieldRef:
+                                        nullable: true
+                                        properties:
+                                          containerName:
+                                            nullable: true
+                                            type: string
+                                          divisor:
+                                            nullable: true
+                                            pattern: "^[+-]?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                                            x-kubernetes-preserve-unknown-fields: true
+                                          resource:
+                                            nullable: true
+                                            type: string
+                                        type: object
+                                      secretKeyRef:
+                                        nullable: true
+                                        properties:
+                                          name:
+                                            nullable: true
+                                            type: string
+                                          key:
+                                            nullable: true
+                                            type: string
+                                          optional:
+                                            nullable: true
+                                            type: boolean
+                                        type: object
+                                    type: object
+                                required:
+                                - name
+                                type: object
+                              nullable: true
+                              type: array
+                              x-kubernetes-list-map-keys:
+                              - name
+                              x-kubernetes-list-type: map
+                            envFrom:
+                              items:
+                                properties:
+                                  configMapRef:
+                                    nullable: true
+                                    properties:
+                                      name:
+                                        nullable: true
+                                        type: string
+                                      optional:
+                                        nullable: true
+                                        type: boolean
+                                    type: object
+                                  prefix:
+                                    nullable: true
+                                    type: string
+                                  secretRef:
+                                    nullable: true
+                                    properties:
+                                      name:
+                                        nullable: true
+                                        type: string
+                                      optional:
+                                        nullable: true
+                                        type: boolean
+                                    type: object
+                                type: object
+                              nullable: true
+                              type: array
+                            imagePullPolicy:
+                              nullable: true
+                              type: string
+                            lifecycle:
+                              nullable: true
+                              properties:
+                                postStart:
+                                  nullable: true
+                                  properties:
+                                    exec:
+                                      nullable: true
+                                      properties:
+                                        command:
+                                          items:
+                                            type: string
+                                          nullable: true
+                                          type: array
+                                      type: object
+                                    httpGet:
+                                      nullable: true
+                                      properties:
+                                        path:
+                                          nullable: true
+                                          type: string
+                                        host:
+                                          nullable: true
+                                          type: string
+                                        httpHeaders:
+                                          items:
+                                            properties:
+                                              name:
+                                                nullable: true
+                                                type: string
+                                              value:
+                                                nullable: true
+                                                type: string
+                                            type: object
+                                          nullable: true
+                                          type: array
+                                        port:
+                                          nullable: true
+                                          x-kubernetes-int-or-string: true
+                                        protocol:
+                                          nullable: true
+                                          type: string
+                                        scheme:
+                                          nullable: true
+                                          type: string
+                                      type: object
+                                    sleep:
+                                      nullable: true
+                                      properties:
+                                        seconds:
+                                          nullable: true
+                                          type: integer
+                                      type: object
+                                    tcpSocket:
+                                      nullable: true
+                                      properties:
+                                        host:
+                                          nullable: true
+                                          type: string
+                                        port:
+                                          nullable: true
+                                          x-kubernetes-int-or-string: true
+                                      type: object
+                                  type: object
+                                preStop:
+                                  nullable: true
+                                  properties:
+                                    exec:
+                                      nullable: true
+                                      properties:
+                                        command:
+                                          items:
+                                            type: string
+                                          nullable: true
+                                          type: array
+                                      type: object
+                                    httpGet:
+                                      nullable: true
+                                      properties:
+                                        path:
+                                          nullable: true
+                                          type: string
+                                        host:
+                                          nullable: true
+                                          type: string
+                                        httpHeaders:
+                                          items:
+                                            properties:
+                                              name:
+                                                nullable: true
+                                                type: string
+                                              value:
+                                                nullable: true
+                                                type: string
+                                            type: object
+                                          nullable: true
+                                          type: array
+                                        port:
+                                          nullable: true
+                                          x-kubernetes-int-or-string: true
+                                        protocol:
+                                          nullable: true
+                                          type: string
+                                        scheme:
+                                          nullable: true
+                                          type: string
+                                      type: object
+                                    sleep:
+                                      nullable: true
+                                      properties:
+                                        seconds:
+                                          nullable: true
+                                          type: integer
+                                      type: object
+                                    tcpSocket:
+                                      nullable: true
+                                      properties:
+                                        host:
+                                          nullable: true
+                                          type: string
+                                        port:
+                                          nullable: true
+                                          x-kubernetes-int-or-string: true
+                                      type: object
+                                  type: object
+                                stopSignal:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            livenessProbe:
+                              nullable: true
+                              properties:
+                                exec:
+                                  nullable: true
+                                  properties:
+                                    command:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                  type: object
+                                failureThreshold:
+                                  nullable: true
+                                  type: integer
+                                grpc:
+                                  nullable: true
+                                  properties:
+                                    mode:
+                                      nullable: true
+                                      type: string
+                                    port:
+                                      nullable: true
+                                      type: integer
+                                    service:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                httpGet:
+                                  nullable: true
+                                  properties:
+                                    path:
+                                      nullable: true
+                                      type: string
+                                    host:
+                                      nullable: true
+                                      type: string
+                                    httpHeaders:
+                                      items:
+                                        properties:
+                                          name:
+                                            nullable: true
+                                            type: string
+                                          value:
+                                            nullable: true
+                                            type: string
+                                        type: object
+                                      nullable: true
+                                      type: array
+                                    port:
+                                      nullable: true
+                                      x-kubernetes-int-or-string: true
+                                    protocol:
+                                      nullable: true
+                                      type: string
+                                    scheme:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                initialDelaySeconds:
+                                  nullable: true
+                                  type: integer
+                                periodSeconds:
+                                  nullable: true
+                                  type: integer
+                                successThreshold:
+                                  nullable: true
+                                  type: integer
+                                tcpSocket:
+                                  nullable: true
+                                  properties:
+                                    host:
+                                      nullable: true
+                                      type: string
+                                    port:
+                                      nullable: true
+                                      x-kubernetes-int-or-string: true
+                                  type: object
+                                terminationGracePeriodSeconds:
+                                  nullable: true
+                                  type: integer
+                                timeoutSeconds:
+                                  nullable: true
+                                  type: integer
+                              type: object
+                            ports:
+                              items:
+                                properties:
+                                  name:
+                                    nullable: true
+                                    type: string
+                                  containerPort:
+                                    nullable: true
+                                    type: integer
+                                  hostIP:
+                                    nullable: true
+                                    type: string
+                                  hostPort:
+                                    nullable: true
+                                    type: integer
+                                  protocol:
+                                    nullable: true
+                                    type: string
+                                type: object
+                              nullable: true
+                              type: array
+                            readinessProbe:
+                              nullable: true
+                              properties:
+                                exec:
+                                  nullable: true
+                                  properties:
+                                    command:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                  type: object
+                                failureThreshold:
+                                  nullable: true
+                                  type: integer
+                                grpc:
+                                  nullable: true
+                                  properties:
+                                    mode:
+                                      nullable: true
+                                      type: string
+                                    port:
+                                      nullable: true
+                                      type: integer
+                                    service:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                httpGet:
+                                  nullable: true
+                                  properties:
+                                    path:
+                                      nullable: true
+                                      type: string
+                                    host:
+                                      nullable: true
+                                      type: string
+                                    httpHeaders:
+                                      items:
+                                        properties:
+                                          name:
+                                            nullable: true
+                                            type: string
+                                          value:
+                                            nullable: true
+                                            type: string
+                                        type: object
+                                      nullable: true
+                                      type: array
+                                    port:
+                                      nullable: true
+                                      x-kubernetes-int-or-string: true
+                                    protocol:
+                                      nullable: true
+                                      type: string
+                                    scheme:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                initialDelaySeconds:
+                                  nullable: true
+                                  type: integer
+                                periodSeconds:
+                                  nullable: true
+                                  type: integer
+                                successThreshold:
+                                  nullable: true
+                                  type: integer
+                                tcpSocket:
+                                  nullable: true
+                                  properties:
+                                    host:
+                                      nullable: true
+                                      type: string
+                                    port:
+                                      nullable: true
+                                      x-kubernetes-int-or-string: true
+                                  type: object
+                                terminationGracePeriodSeconds:
+                                  nullable: true
+                                  type: integer
+                                timeoutSeconds:
+                                  nullable: true
+                                  type: integer
+                              type: object
+                            resizePolicy:
+                              items:
+                                properties:
+                                  resourceName:
+                                    nullable: true
+                                    type: string
+                                  restartPolicy:
+                                    nullable: true
+                                    type: string
+                                type: object
+                              nullable: true
+                              type: array
+                            resources:
+                              nullable: true
+                              properties:
+                                claims:
+                                  items:
+                                    properties:
+                                      name:
+                                        type: string
+                                      request:
+                                        nullable: true
+                                        type: string
+                                    required:
+                                    - name
+                                    type: object
+                                  nullable: true
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
+                                limits:
+                                  additionalProperties:
+                                    pattern: "^[+-]?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                                    x-kubernetes-preserve-unknown-fields: true
+                                  nullable: true
+                                  type: object
+                                requests:
+                                  additionalProperties:
+                                    pattern: "^[+-]?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                                    x-kubernetes-preserve-unknown-fields: true
+                                  nullable: true
+                                  type: object
+                              type: object
+                            restartPolicy:
+                              nullable: true
+                              type: string
+                            restartPolicyRules:
+                              items:
+                                properties:
+                                  action:
+                                    nullable: true
+                                    type: string
+                                  exitCodes:
+                                    nullable: true
+                                    properties:
+                                      operator:
+                                        nullable: true
+                                        type: string
+                                      values:
+                                        items:
+                                          type: integer
+                                        nullable: true
+                                        type: array
+                                    type: object
+                                type: object
+                              nullable: true
+                              type: array
+                            securityContext:
+                              nullable: true
+                              properties:
+                                allowPrivilegeEscalation:
+                                  nullable: true
+                                  type: boolean
+                                appArmorProfile:
+                                  nullable: true
+                                  properties:
+                                    localhostProfile:
+                                      nullable: true
+                                      type: string
+                                    type:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                capabilities:
+                                  nullable: true
+                                  properties:
+                                    add:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                    drop:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                  type: object
+                                privileged:
+                                  nullable: true
+                                  type: boolean
+                                procMount:
+                                  nullable: true
+                                  type: string
+                                readOnlyRootFilesystem:
+                                  nullable: true
+                                  type: boolean
+                                runAsGroup:
+                                  nullable: true
+                                  type: integer
+                                runAsNonRoot:
+                                  nullable: true
+                                  type: boolean
+                                runAsUser:
+                                  nullable: true
+                                  type: integer
+                                seLinuxOptions:
+                                  nullable: true
+                                  properties:
+                                    level:
+                                      nullable: true
+                                      type: string
+                                    role:
+                                      nullable: true
+                                      type: string
+                                    type:
+                                      nullable: true
+                                      type: string
+                                    user:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                seccompProfile:
+                                  nullable: true
+                                  properties:
+                                    localhostProfile:
+                                      nullable: true
+                                      type: string
+                                    type:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                windowsOptions:
+                                  nullable: true
+                                  properties:
+                                    gmsaCredentialSpec:
+                                      nullable: true
+                                      type: string
+                                    gmsaCredentialSpecName:
+                                      nullable: true
+                                      type: string
+                                    hostProcess:
+                                      nullable: true
+                                      type: boolean
+                                    runAsUserName:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                              type: object
+                            startupProbe:
+                              nullable: true
+                              properties:
+                                exec:
+                                  nullable: true
+                                  properties:
+                                    command:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                  type: object
+                                failureThreshold:
+                                  nullable: true
+                                  type: integer
+                                grpc:
+                                  nullable: true
+                                  properties:
+                                    mode:
+                                      nullable: true
+                                      type: string
+                                    port:
+                                      nullable: true
+                                      type: integer
+                                    service:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                httpGet:
+                                  nullable: true
+                                  properties:
+                                    path:
+                                      nullable: true
+                                      type: string
+                                    host:
+                                      nullable: true
+                                      type: string
+                                    httpHeaders:
+                                      items:
+                                        properties:
+                                          name:
+                                            nullable: true
+                                            type: string
+                                          value:
+                                            nullable: true
+                                            type: string
+                                        type: object
+                                      nullable: true
+                                      type: array
+                                    port:
+                                      nullable: true
+                                      x-kubernetes-int-or-string: true
+                                    protocol:
+                                      nullable: true
+                                      type: string
+                                    scheme:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                initialDelaySeconds:
+                                  nullable: true
+                                  type: integer
+                                periodSeconds:
+                                  nullable: true
+                                  type: integer
+                                successThreshold:
+                                  nullable: true
+                                  type: integer
+                                tcpSocket:
+                                  nullable: true
+                                  properties:
+                                    host:
+                                      nullable: true
+                                      type: string
+                                    port:
+                                      nullable: true
+                                      x-kubernetes-int-or-string: true
+                                  type: object
+                                terminationGracePeriodSeconds:
+                                  nullable: true
+                                  type: integer
+                                timeoutSeconds:
+                                  nullable: true
+                                  type: integer
+                              type: object
+                            stdin:
+                              nullable: true
+                              type: boolean
+                            stdinOnce:
+                              nullable: true
+                              type: boolean
+                            terminationMessagePath:
+                              nullable: true
+                              type: string
+                            terminationMessagePolicy:
+                              nullable: true
+                              type: string
+                            tty:
+                              nullable: true
+                              type: boolean
+                            volumeDevices:
+                              items:
+                                properties:
+                                  name:
+                                    nullable: true
+                                    type: string
+                                  devicePath:
+                                    type: string
+                                required:
+                                - devicePath
+                                type: object
+                              nullable: true
+                              type: array
+                              x-kubernetes-list-map-keys:
+                              - devicePath
+                              x-kubernetes-list-type: map
+                            volumeMounts:
+                              items:
+                                properties:
+                                  name:
+                                    nullable: true
+                                    type: string
+                                  bindMountOptions:
+                                    items:
+                                      type: string
+                                    nullable: true
+                                    type: array
+                                  mountPath:
+                                    type: string
+                                  mountPropagation:
+                                    nullable: true
+                                    type: string
+                                  readOnly:
+                                    nullable: true
+                                    type: boolean
+                                  recursiveReadOnly:
+                                    nullable: true
+                                    type: string
+                                  subPath:
+                                    nullable: true
+                                    type: string
+                                  subPathExpr:
+                                    nullable: true
+                                    type: string
+                                required:
+                                - mountPath
+                                type: object
+                              nullable: true
+                              type: array
+                              x-kubernetes-list-map-keys:
+                              - mountPath
+                              x-kubernetes-list-type: map
+                            workingDir:
+                              nullable: true
+                              type: string
+                          required:
+                          - image
+                          - name
+                          type: object
+                        minItems: 1
+                        nullable: true
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
+                      dnsConfig:
+                        nullable: true
+                        properties:
+                          nameservers:
+                            items:
+                              type: string
+                            nullable: true
+                            type: array
+                          options:
+                            items:
+                              properties:
+                                name:
+                                  nullable: true
+                                  type: string
+                                value:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            nullable: true
+                            type: array
+                          searches:
+                            items:
+                              type: string
+                            nullable: true
+                            type: array
+                        type: object
+                      dnsPolicy:
+                        nullable: true
+                        type: string
+                      enableServiceLinks:
+                        nullable: true
+                        type: boolean
+                      evictionResponders:
+                        items:
+                          properties:
+                            name:
+                              nullable: true
+                              type: string
+                            priority:
+                              nullable: true
+                              type: integer
+                          type: object
+                        nullable: true
+                        type: array
+                      hostAliases:
+                        items:
+                          properties:
+                            hostnames:
+                              items:
+                                type: string
+                              nullable: true
+                              type: array
+                            ip:
+                              type: string
+                          required:
+                          - ip
+                          type: object
+                        nullable: true
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - ip
+                        x-kubernetes-list-type: map
+                      hostIPC:
+                        nullable: true
+                        type: boolean
+                      hostNetwork:
+                        nullable: true
+                        type: boolean
+                      hostPID:
+                        nullable: true
+                        type: boolean
+                      hostUsers:
+                        nullable: true
+                        type: boolean
+                      hostname:
+                        nullable: true
+                        type: string
+                      hostnameOverride:
+                        nullable: true
+                        type: string
+                      imagePullSecrets:
+                        items:
+                          properties:
+                            name:
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        nullable: true
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
+                      initContainers:
+                        items:
+                          properties:
+                            name:
+                              type: string
+                            image:
+                              nullable: true
+                              type: string
+                            args:
+                              items:
+                                type: string
+                              nullable: true
+                              type: array
+                            command:
+                              items:
+                                type: string
+                              nullable: true
+                              type: array
+                            env:
+                              items:
+                                properties:
+                                  name:
+                                    type: string
+                                  value:
+                                    nullable: true
+                                    type: string
+                                  valueFrom:
+                                    nullable: true
+                                    properties:
+                                      configMapKeyRef:
+                                        nullable: true
+                                        properties:
+                                          name:
+                                            nullable: true
+                                            type: string
+                                          key:
+                                            nullable: true
+                                            type: string
+                                          optional:
+                                            nullable: true
+                                            type: boolean
+                                        type: object
+                                      fieldRef:
+                                        nullable: true
+                                        properties:
+                                          apiVersion:
+                                            nullable: true
+                                            type: string
+                                          fieldPath:
+                                            nullable: true
+                                            type: string
+                                        type: object
+                                      fileKeyRef:
+                                        nullable: true
+                                        properties:
+                                          path:
+                                            nullable: true
+                                            type: string
+                                          key:
+                                            nullable: true
+                                            type: string
+                                          optional:
+                                            nullable: true
+                                            type: boolean
+                                          volumeName:
+                                            nullable: true
+                                            type: string
+                                        type: object
+                                      resourceFieldRef:
+                                        nullable: true
+                                        properties:
+                                          containerName:
+                                            nullable: true
+                                            type: string
+                                          divisor:
+                                            nullable: true
+                                            pattern: "^[+-]?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                                            x-kubernetes-preserve-unknown-fields: true
+                                          resource:
+                                            nullable: true
+                                            type: string
+                                        type: object
+                                      secretKeyRef:
+                                        nullable: true
+                                        properties:
+                                          name:
+                                            nullable: true
+                                            type: string
+                                          key:
+                                            nullable: true
+                                            type: string
+                                          optional:
+                                            nullable: true
+                                            type: boolean
+                                        type: object
+                                    type: object
+                                required:
+                                - name
+                                type: object
+                              nullable: true
+                              type: array
+                              x-kubernetes-list-map-keys:
+                              - name
+                              x-kubernetes-list-type: map
+                            envFrom:
+                              items:
+                                properties:
+                                  configMapRef:
+                                    nullable: true
+                                    properties:
+                                      name:
+                                        nullable: true
+                                        type: string
+                                      optional:
+                                        nullable: true
+                                        type: boolean
+                                    type: object
+                                  prefix:
+                                    nullable: true
+                                    type: string
+                                  secretRef:
+                                    nullable: true
+                                    properties:
+                                      name:
+                                        nullable: true
+                                        type: string
+                                      optional:
+                                        nullable: true
+                                        type: boolean
+                                    type: object
+                                type: object
+                              nullable: true
+                              type: array
+                            imagePullPolicy:
+                              nullable: true
+                              type: string
+                            lifecycle:
+                              nullable: true
+                              properties:
+                                postStart:
+                                  nullable: true
+                                  properties:
+                                    exec:
+                                      nullable: true
+                                      properties:
+                                        command:
+                                          items:
+                                            type: string
+                                          nullable: true
+                                          type: array
+                                      type: object
+                                    httpGet:
+                                      nullable: true
+                                      properties:
+                                        path:
+                                          nullable: true
+                                          type: string
+                                        host:
+                                          nullable: true
+                                          type: string
+                                        httpHeaders:
+                                          items:
+                                            properties:
+                                              name:
+                                                nullable: true
+                                                type: string
+                                              value:
+                                                nullable: true
+                                                type: string
+                                            type: object
+                                          nullable: true
+                                          type: array
+                                        port:
+                                          nullable: true
+                                          x-kubernetes-int-or-string: true
+                                        protocol:
+                                          nullable: true
+                                          type: string
+                                        scheme:
+                                          nullable: true
+                                          type: string
+                                      type: object
+                                    sleep:
+                                      nullable: true
+                                      properties:
+                                        seconds:
+                                          nullable: true
+                                          type: integer
+                                      type: object
+                                    tcpSocket:
+                                      nullable: true
+                                      properties:
+                                        host:
+                                          nullable: true
+                                          type: string
+                                        port:
+                                          nullable: true
+                                          x-kubernetes-int-or-string: true
+                                      type: object
+                                  type: object
+                                preStop:
+                                  nullable: true
+                                  properties:
+                                    exec:
+                                      nullable: true
+                                      properties:
+                                        command:
+                                          items:
+                                            type: string
+                                          nullable: true
+                                          type: array
+                                      type: object
+                                    httpGet:
+                                      nullable: true
+                                      properties:
+                                        path:
+                                          nullable: true
+                                          type: string
+                                        host:
+                                          nullable: true
+                                          type: string
+                                        httpHeaders:
+                                          items:
+                                            properties:
+                                              name:
+                                                nullable: true
+                                                type: string
+                                              value:
+                                                nullable: true
+                                                type: string
+                                            type: object
+                                          nullable: true
+                                          type: array
+                                        port:
+                                          nullable: true
+                                          x-kubernetes-int-or-string: true
+                                        protocol:
+                                          nullable: true
+                                          type: string
+                                        scheme:
+                                          nullable: true
+                                          type: string
+                                      type: object
+                                    sleep:
+                                      nullable: true
+                                      properties:
+                                        seconds:
+                                          nullable: true
+                                          type: integer
+                                      type: object
+                                    tcpSocket:
+                                      nullable: true
+                                      properties:
+                                        host:
+                                          nullable: true
+                                          type: string
+                                        port:
+                                          nullable: true
+                                          x-kubernetes-int-or-string: true
+                                      type: object
+                                  type: object
+                                stopSignal:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            livenessProbe:
+                              nullable: true
+                              properties:
+                                exec:
+                                  nullable: true
+                                  properties:
+                                    command:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                  type: object
+                                failureThreshold:
+                                  nullable: true
+                                  type: integer
+                                grpc:
+                                  nullable: true
+                                  properties:
+                                    mode:
+                                      nullable: true
+                                      type: string
+                                    port:
+                                      nullable: true
+                                      type: integer
+                                    service:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                httpGet:
+                                  nullable: true
+                                  properties:
+                                    path:
+                                      nullable: true
+                                      type: string
+                                    host:
+                                      nullable: true
+                                      type: string
+                                    httpHeaders:
+                                      items:
+                                        properties:
+                                          name:
+                                            nullable: true
+                                            type: string
+                                          value:
+                                            nullable: true
+                                            type: string
+                                        type: object
+                                      nullable: true
+                                      type: array
+                                    port:
+                                      nullable: true
+                                      x-kubernetes-int-or-string: true
+                                    protocol:
+                                      nullable: true
+                                      type: string
+                                    scheme:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                initialDelaySeconds:
+                                  nullable: true
+                                  type: integer
+                                periodSeconds:
+                                  nullable: true
+                                  type: integer
+                                successThreshold:
+                                  nullable: true
+                                  type: integer
+                                tcpSocket:
+                                  nullable: true
+                                  properties:
+                                    host:
+                                      nullable: true
+                                      type: string
+                                    port:
+                                      nullable: true
+                                      x-kubernetes-int-or-string: true
+                                  type: object
+                                terminationGracePeriodSeconds:
+                                  nullable: true
+                                  type: integer
+                                timeoutSeconds:
+                                  nullable: true
+                                  type: integer
+                              type: object
+                            ports:
+                              items:
+                                properties:
+                                  name:
+                                    nullable: true
+                                    type: string
+                                  containerPort:
+                                    nullable: true
+                                    type: integer
+                                  hostIP:
+                                    nullable: true
+                                    type: string
+                                  hostPort:
+                                    nullable: true
+                                    type: integer
+                                  protocol:
+                                    nullable: true
+                                    type: string
+                                type: object
+                              nullable: true
+                              type: array
+                            readinessProbe:
+                              nullable: true
+                              properties:
+                                exec:
+                                  nullable: true
+                                  properties:
+                                    command:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                  type: object
+                                failureThreshold:
+                                  nullable: true
+                                  type: integer
+                                grpc:
+                                  nullable: true
+                                  properties:
+                                    mode:
+                                      nullable: true
+                                      type: string
+                                    port:
+                                      nullable: true
+                                      type: integer
+                                    service:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                httpGet:
+                                  nullable: true
+                                  properties:
+                                    path:
+                                      nullable: true
+                                      type: string
+                                    host:
+                                      nullable: true
+                                      type: string
+                                    httpHeaders:
+                                      items:
+                                        properties:
+                                          name:
+                                            nullable: true
+                                            type: string
+                                          value:
+                                            nullable: true
+                                            type: string
+                                        type: object
+                                      nullable: true
+                                      type: array
+                                    port:
+                                      nullable: true
+                                      x-kubernetes-int-or-string: true
+                                    protocol:
+                                      nullable: true
+                                      type: string
+                                    scheme:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                initialDelaySeconds:
+                                  nullable: true
+                                  type: integer
+                                periodSeconds:
+                                  nullable: true
+                                  type: integer
+                                successThreshold:
+                                  nullable: true
+                                  type: integer
+                                tcpSocket:
+                                  nullable: true
+                                  properties:
+                                    host:
+                                      nullable: true
+                                      type: string
+                                    port:
+                                      nullable: true
+                                      x-kubernetes-int-or-string: true
+                                  type: object
+                                terminationGracePeriodSeconds:
+                                  nullable: true
+                                  type: integer
+                                timeoutSeconds:
+                                  nullable: true
+                                  type: integer
+                              type: object
+                            resizePolicy:
+                              items:
+                                properties:
+                                  resourceName:
+                                    nullable: true
+                                    type: string
+                                  restartPolicy:
+                                    nullable: true
+                                    type: string
+                                type: object
+                              nullable: true
+                              type: array
+                            resources:
+                              nullable: true
+                              properties:
+                                claims:
+                                  items:
+                                    properties:
+                                      name:
+                                        type: string
+                                      request:
+                                        nullable: true
+                                        type: string
+                                    required:
+                                    - name
+                                    type: object
+                                  nullable: true
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
+                                limits:
+                                  additionalProperties:
+                                    pattern: "^[+-]?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                                    x-kubernetes-preserve-unknown-fields: true
+                                  nullable: true
+                                  type: object
+                                requests:
+                                  additionalProperties:
+                                    pattern: "^[+-]?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                                    x-kubernetes-preserve-unknown-fields: true
+                                  nullable: true
+                                  type: object
+                              type: object
+                            restartPolicy:
+                              nullable: true
+                              type: string
+                            restartPolicyRules:
+                              items:
+                                properties:
+                                  action:
+                                    nullable: true
+                                    type: string
+                                  exitCodes:
+                                    nullable: true
+                                    properties:
+                                      operator:
+                                        nullable: true
+                                        type: string
+                                      values:
+                                        items:
+                                          type: integer
+                                        nullable: true
+                                        type: array
+                                    type: object
+                                type: object
+                              nullable: true
+                              type: array
+                            securityContext:
+                              nullable: true
+                              properties:
+                                allowPrivilegeEscalation:
+                                  nullable: true
+                                  type: boolean
+                                appArmorProfile:
+                                  nullable: true
+                                  properties:
+                                    localhostProfile:
+                                      nullable: true
+                                      type: string
+                                    type:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                capabilities:
+                                  nullable: true
+                                  properties:
+                                    add:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                    drop:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                  type: object
+                                privileged:
+                                  nullable: true
+                                  type: boolean
+                                procMount:
+                                  nullable: true
+                                  type: string
+                                readOnlyRootFilesystem:
+                                  nullable: true
+                                  type: boolean
+                                runAsGroup:
+                                  nullable: true
+                                  type: integer
+                                runAsNonRoot:
+                                  nullable: true
+                                  type: boolean
+                                runAsUser:
+                                  nullable: true
+                                  type: integer
+                                seLinuxOptions:
+                                  nullable: true
+                                  properties:
+                                    level:
+                                      nullable: true
+                                      type: string
+                                    role:
+                                      nullable: true
+                                      type: string
+                                    type:
+                                      nullable: true
+                                      type: string
+                                    user:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                seccompProfile:
+                                  nullable: true
+                                  properties:
+                                    localhostProfile:
+                                      nullable: true
+                                      type: string
+                                    type:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                windowsOptions:
+                                  nullable: true
+                                  properties:
+                                    gmsaCredentialSpec:
+                                      nullable: true
+                                      type: string
+                                    gmsaCredentialSpecName:
+                                      nullable: true
+                                      type: string
+                                    hostProcess:
+                                      nullable: true
+                                      type: boolean
+                                    runAsUserName:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                              type: object
+                            startupProbe:
+                              nullable: true
+                              properties:
+                                exec:
+                                  nullable: true
+                                  properties:
+                                    command:
+                                      items:
+                                        type: string
+                                      nullable: true
+                                      type: array
+                                  type: object
+                                failureThreshold:
+                                  nullable: true
+                                  type: integer
+                                grpc:
+                                  nullable: true
+                                  properties:
+                                    mode:
+                                      nullable: true
+                                      type: string
+                                    port:
+                                      nullable: true
+                                      type: integer
+                                    service:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                httpGet:
+                                  nullable: true
+                                  properties:
+                                    path:
+                                      nullable: true
+                                      type: string
+                                    host:
+                                      nullable: true
+                                      type: string
+                                    httpHeaders:
+                                      items:
+                                        properties:
+                                          name:
+                                            nullable: true
+                                            type: string
+                                          value:
+                                            nullable: true
+                                            type: string
+                                        type: object
+                                      nullable: true
+                                      type: array
+                                    port:
+                                      nullable: true
+                                      x-kubernetes-int-or-string: true
+                                    protocol:
+                                      nullable: true
+                                      type: string
+                                    scheme:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                initialDelaySeconds:
+                                  nullable: true
+                                  type: integer
+                                periodSeconds:
+                                  nullable: true
+                                  type: integer
+                                successThreshold:
+                                  nullable: true
+                                  type: integer
+                                tcpSocket:
+                                  nullable: true
+                                  properties:
+                                    host:
+                                      nullable: true
+                                      type: string
+                                    port:
+                                      nullable: true
+                                      x-kubernetes-int-or-string: true
+                                  type: object
+                                terminationGracePeriodSeconds:
+                                  nullable: true
+                                  type: integer
+                                timeoutSeconds:
+                                  nullable: true
+                                  type: integer
+                              type: object
+                            stdin:
+                              nullable: true
+                              type: boolean
+                            stdinOnce:
+                              nullable: true
+                              type: boolean
+                            terminationMessagePath:
+                              nullable: true
+                              type: string
+                            terminationMessagePolicy:
+                              nullable: true
+                              type: string
+                            tty:
+                              nullable: true
+                              type: boolean
+                            volumeDevices:
+                              items:
+                                properties:
+                                  name:
+                                    nullable: true
+                                    type: string
+                                  devicePath:
+                                    type: string
+                                required:
+                                - devicePath
+                                type: object
+                              nullable: true
+                              type: array
+                              x-kubernetes-list-map-keys:
+                              - devicePath
+                              x-kubernetes-list-type: map
+                            volumeMounts:
+                              items:
+                                properties:
+                                  name:
+                                    nullable: true
+                                    type: string
+                                  bindMountOptions:
+                                    items:
+                                      type: string
+                                    nullable: true
+                                    type: array
+                                  mountPath:
+                                    type: string
+                                  mountPropagation:
+                                    nullable: true
+                                    type: string
+                                  readOnly:
+                                    nullable: true
+                                    type: boolean
+                                  recursiveReadOnly:
+                                    nullable: true
+                                    type: string
+                                  subPath:
+                                    nullable: true
+                                    type: string
+                                  subPathExpr:
+                                    nullable: true
+                                    type: string
+                                required:
+                                - mountPath
+                                type: object
+                              nullable: true
+                              type: array
+                              x-kubernetes-list-map-keys:
+                              - mountPath
+                              x-kubernetes-list-type: map
+                            workingDir:
+                              nullable: true
+                              type: string
+                          required:
+                          - image
+                          - name
+                          type: object
+                        nullable: true
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
+                      nodeName:
+                        nullable: true
+                        type: string
+                      nodeSelector:
+                        additionalProperties:
+                          type: string
+                        nullable: true
+                        type: object
+                      os:
+                        nullable: true
+                        properties:
+                          name:
+                            nullable: true
+                            type: string
+                        type: object
+                      overhead:
+                        additionalProperties:
+                          pattern: "^[+-]?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                          x-kubernetes-preserve-unknown-fields: true
+                        nullable: true
+                        type: object
+                      preemptionPolicy:
+                        nullable: true
+                        type: string
+                      priority:
+                        nullable: true
+                        type: integer
+                      priorityClassName:
+                        nullable: true
+                        type: string
+                      readinessGates:
+                        items:
+                          properties:
+                            conditionType:
+                              nullable: true
+                              type: string
+                          type: object
+                        nullable: true
+                        type: array
+                      resourceClaims:
+                        items:
+                          properties:
+                            name:
+                              type: string
+                            resourceClaimName:
+                              nullable: true
+                              type: string
+                            resourceClaimTemplateName:
+                              nullable: true
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        nullable: true
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
+                      resources:
+                        nullable: true
+                        properties:
+                          claims:
+                            items:
+                              properties:
+                                name:
+                                  type: string
+                                request:
+                                  nullable: true
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            nullable: true
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              pattern: "^[+-]?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                              x-kubernetes-preserve-unknown-fields: true
+                            nullable: true
+                            type: object
+                          requests:
+                            additionalProperties:
+                              pattern: "^[+-]?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                              x-kubernetes-preserve-unknown-fields: true
+                            nullable: true
+                            type: object
+                        type: object
+                      restartPolicy:
+                        enum:
+                        - Always
+                        - Never
+                        - null
+                        nullable: true
+                        type: string
+                      runtimeClassName:
+                        nullable: true
+                        type: string
+                      schedulerName:
+                        nullable: true
+                        type: string
+                      schedulingGates:
+                        items:
+                          properties:
+                            name:
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        nullable: true
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
+                      schedulingGroup:
+                        nullable: true
+                        properties:
+                          podGroupName:
+                            nullable: true
+                            type: string
+                        type: object
+                      securityContext:
+                        nullable: true
+                        properties:
+                          appArmorProfile:
+                            nullable: true
+                            properties:
+                              localhostProfile:
+                                nullable: true
+                                type: string
+                              type:
+                                nullable: true
+                                type: string
+                            type: object
+                          fsGroup:
+                            nullable: true
+                            type: integer
+                          fsGroupChangePolicy:
+                            nullable: true
+                            type: string
+                          runAsGroup:
+                            nullable: true
+                            type: integer
+                          runAsNonRoot:
+                            nullable: true
+                            type: boolean
+                          runAsUser:
+                            nullable: true
+                            type: integer
+                          seLinuxChangePolicy:
+                            nullable: true
+                            type: string
+                          seLinuxOptions:
+                            nullable: true
+                            properties:
+                              level:
+                                nullable: true
+                                type: string
+                              role:
+                                nullable: true
+                                type: string
+                              type:
+                                nullable: true
+                                type: string
+                              user:
+                                nullable: true
+                                type: string
+                            type: object
+                          seccompProfile:
+                            nullable: true
+                            properties:
+                              localhostProfile:
+                                nullable: true
+                                type: string
+                              type:
+                                nullable: true
+                                type: string
+                            type: object
+                          supplementalGroups:
+                            items:
+                              type: integer
+                            nullable: true
+                            type: array
+                          supplementalGroupsPolicy:
+                            nullable: true
+                            type: string
+                          sysctls:
+                            items:
+                              properties:
+                                name:
+                                  nullable: true
+                                  type: string
+                                value:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            nullable: true
+                            type: array
+                          windowsOptions:
+                            nullable: true
+                            properties:
+                              gmsaCredentialSpec:
+                                nullable: true
+                                type: string
+                              gmsaCredentialSpecName:
+                                nullable: true
+                                type: string
+                              hostProcess:
+                                nullable: true
+                                type: boolean
+                              runAsUserName:
+                                nullable: true
+                                type: string
+                            type: object
+                        type: object
+                      serviceAccount:
+                        nullable: true
+                        type: string
+                      serviceAccountName:
+                        nullable: true
+                        type: string
+                      setHostnameAsFQDN:
+                        nullable: true
+                        type: boolean
+                      shareProcessNamespace:
+                        nullable: true
+                        type: boolean
+                      subdomain:
+                        nullable: true
+                        type: string
+                      terminationGracePeriodSeconds:
+                        nullable: true
+                        type: integer
+                      tolerations:
+                        items:
+                          properties:
+                            effect:
+                              nullable: true
+                              type: string
+                            key:
+                              nullable: true
+                              type: string
+                            operator:
+                              nullable: true
+                              type: string
+                            tolerationSeconds:
+                              nullable: true
+                              type: integer
+                            value:
+                              nullable: true
+                              type: string
+                          type: object
+                        nullable: true
+                        type: array
+                      topologySpreadConstraints:
+                        items:
+                          properties:
+                            labelSelector:
+                              nullable: true
+                              properties:
+                                matchExpressions:
+                                  items:
+                                    properties:
+                                      key:
+                                        nullable: true
+                                        type: string
+                                      operator:
+                                        nullable: true
+                                        type: string
+                                      values:
+                                        items:
+                                          type: string
+                                        nullable: true
+                                        type: array
+                                    type: object
+                                  nullable: true
+                                  type: array
+                                matchLabels:
+                                  additionalProperties:
+                                    type: string
+                                  nullable: true
+                                  type: object
+                              type: object
+                            matchLabelKeys:
+                              items:
+                                type: string
+                              nullable: true
+                              type: array
+                            maxSkew:
+                              nullable: true
+                              type: integer
+                            minDomains:
+                              nullable: true
+                              type: integer
+                            nodeAffinityPolicy:
+                              nullable: true
+                              type: string
+                            nodeTaintsPolicy:
+                              nullable: true
+                              type: string
+                            topologyKey:
+                              nullable: true
+                              type: string
+                            whenUnsatisfiable:
+                              nullable: true
+                              type: string
+                          type: object
+                        nullable: true
+                        type: array
+                      volumes:
+                        items:
+                          properties:
+                            name:
+                              type: string
+                            image:
+                              nullable: true
+                              properties:
+                                pullPolicy:
+                                  nullable: true
+                                  type: string
+                                reference:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            awsElasticBlockStore:
+                              nullable: true
+                              properties:
+                                fsType:
+                                  nullable: true
+                                  type: string
+                                partition:
+                                  nullable: true
+                                  type: integer
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                                volumeID:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            azureDisk:
+                              nullable: true
+                              properties:
+                                cachingMode:
+                                  nullable: true
+                                  type: string
+                                diskName:
+                                  nullable: true
+                                  type: string
+                                diskURI:
+                                  nullable: true
+                                  type: string
+                                fsType:
+                                  nullable: true
+                                  type: string
+                                kind:
+                                  nullable: true
+                                  type: string
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                              type: object
+                            azureFile:
+                              nullable: true
+                              properties:
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                                secretName:
+                                  nullable: true
+                                  type: string
+                                shareName:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            cephfs:
+                              nullable: true
+                              properties:
+                                path:
+                                  nullable: true
+                                  type: string
+                                monitors:
+                                  items:
+                                    type: string
+                                  nullable: true
+                                  type: array
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                                secretFile:
+                                  nullable: true
+                                  type: string
+                                secretRef:
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                user:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            cinder:
+                              nullable: true
+                              properties:
+                                fsType:
+                                  nullable: true
+                                  type: string
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                                secretRef:
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                volumeID:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            configMap:
+                              nullable: true
+                              properties:
+                                name:
+                                  nullable: true
+                                  type: string
+                                defaultMode:
+                                  nullable: true
+                                  type: integer
+                                defaultUser:
+                                  nullable: true
+                                  type: integer
+                                items:
+                                  items:
+                                    properties:
+                                      path:
+                                        nullable: true
+                                        type: string
+                                      key:
+                                        nullable: true
+                                        type: string
+                                      mode:
+                                        nullable: true
+                                        type: integer
+                                      user:
+                                        nullable: true
+                                        type: integer
+                                    type: object
+                                  nullable: true
+                                  type: array
+                                optional:
+                                  nullable: true
+                                  type: boolean
+                              type: object
+                            csi:
+                              nullable: true
+                              properties:
+                                driver:
+                                  nullable: true
+                                  type: string
+                                fsType:
+                                  nullable: true
+                                  type: string
+                                nodePublishSecretRef:
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                                volumeAttributes:
+                                  additionalProperties:
+                                    type: string
+                                  nullable: true
+                                  type: object
+                              type: object
+                            downwardAPI:
+                              nullable: true
+                              properties:
+                                defaultMode:
+                                  nullable: true
+                                  type: integer
+                                defaultUser:
+                                  nullable: true
+                                  type: integer
+                                items:
+                                  items:
+                                    properties:
+                                      path:
+                                        nullable: true
+                                        type: string
+                                      fieldRef:
+                                        nullable: true
+                                        properties:
+                                          apiVersion:
+                                            nullable: true
+                                            type: string
+                                          fieldPath:
+                                            nullable: true
+                                            type: string
+                                        type: object
+                                      mode:
+                                        nullable: true
+                                        type: integer
+                                      resourceFieldRef:
+                                        nullable: true
+                                        properties:
+                                          containerName:
+                                            nullable: true
+                                            type: string
+                                          divisor:
+                                            nullable: true
+                                            pattern: "^[+-]?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                                            x-kubernetes-preserve-unknown-fields: true
+                                          resource:
+                                            nullable: true
+                                            type: string
+                                        type: object
+                                      user:
+                                        nullable: true
+                                        type: integer
+                                    type: object
+                                  nullable: true
+                                  type: array
+                              type: object
+                            emptyDir:
+                              nullable: true
+                              properties:
+                                medium:
+                                  nullable: true
+                                  type: string
+                                mode:
+                                  nullable: true
+                                  type: integer
+                                sizeLimit:
+                                  nullable: true
+                                  pattern: "^[+-]?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                                  x-kubernetes-preserve-unknown-fields: true
+                              type: object
+                            ephemeral:
+                              nullable: true
+                              properties:
+                                volumeClaimTemplate:
+                                  nullable: true
+                                  properties:
+                                    metadata:
+                                      nullable: true
+                                      properties:
+                                        annotations:
+                                          additionalProperties:
+                                            type: string
+                                          nullable: true
+                                          type: object
+                                        creationTimestamp:
+                                          nullable: true
+                                          type: string
+                                        finalizers:
+                                          items:
+                                            type: string
+                                          nullable: true
+                                          type: array
+                                        labels:
+                                          additionalProperties:
+                                            type: string
+                                          nullable: true
+                                          type: object
+                                      type: object
+                                    spec:
+                                      nullable: true
+                                      properties:
+                                        accessModes:
+                                          items:
+                                            type: string
+                                          nullable: true
+                                          type: array
+                                        dataSource:
+                                          nullable: true
+                                          properties:
+                                            name:
+                                              nullable: true
+                                              type: string
+                                            apiGroup:
+                                              nullable: true
+                                              type: string
+                                            kind:
+                                              nullable: true
+                                              type: string
+                                          type: object
+                                        dataSourceRef:
+                                          nullable: true
+                                          properties:
+                                            namespace:
+                                              nullable: true
+                                              type: string
+                                            name:
+                                              nullable: true
+                                              type: string
+                                            apiGroup:
+                                              nullable: true
+                                              type: string
+                                            kind:
+                                              nullable: true
+                                              type: string
+                                          type: object
+                                        resources:
+                                          nullable: true
+                                          properties:
+                                            limits:
+                                              additionalProperties:
+                                                pattern: "^[+-]?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                                                x-kubernetes-preserve-unknown-fields: true
+                                              nullable: true
+                                              type: object
+                                            requests:
+                                              additionalProperties:
+                                                pattern: "^[+-]?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                                                x-kubernetes-preserve-unknown-fields: true
+                                              nullable: true
+                                              type: object
+                                          type: object
+                                        selector:
+                                          nullable: true
+                                          properties:
+                                            matchExpressions:
+                                              items:
+                                                properties:
+                                                  key:
+                                                    nullable: true
+                                                    type: string
+                                                  operator:
+                                                    nullable: true
+                                                    type: string
+                                                  values:
+                                                    items:
+                                                      type: string
+                                                    nullable: true
+                                                    type: array
+                                                type: object
+                                              nullable: true
+                                              type: array
+                                            matchLabels:
+                                              additionalProperties:
+                                                type: string
+                                              nullable: true
+                                              type: object
+                                          type: object
+                                        storageClassName:
+                                          nullable: true
+                                          type: string
+                                        volumeAttributesClassName:
+                                          nullable: true
+                                          type: string
+                                        volumeMode:
+                                          nullable: true
+                                          type: string
+                                        volumeName:
+                                          nullable: true
+                                          type: string
+                                      type: object
+                                  type: object
+                              type: object
+                            fc:
+                              nullable: true
+                              properties:
+                                fsType:
+                                  nullable: true
+                                  type: string
+                                lun:
+                                  nullable: true
+                                  type: integer
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                                targetWWNs:
+                                  items:
+                                    type: string
+                                  nullable: true
+                                  type: array
+                                wwids:
+                                  items:
+                                    type: string
+                                  nullable: true
+                                  type: array
+                              type: object
+                            flexVolume:
+                              nullable: true
+                              properties:
+                                driver:
+                                  nullable: true
+                                  type: string
+                                fsType:
+                                  nullable: true
+                                  type: string
+                                options:
+                                  additionalProperties:
+                                    type: string
+                                  nullable: true
+                                  type: object
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                                secretRef:
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                              type: object
+                            flocker:
+                              nullable: true
+                              properties:
+                                datasetName:
+                                  nullable: true
+                                  type: string
+                                datasetUUID:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            gcePersistentDisk:
+                              nullable: true
+                              properties:
+                                fsType:
+                                  nullable: true
+                                  type: string
+                                partition:
+                                  nullable: true
+                                  type: integer
+                                pdName:
+                                  nullable: true
+                                  type: string
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                              type: object
+                            gitRepo:
+                              nullable: true
+                              properties:
+                                directory:
+                                  nullable: true
+                                  type: string
+                                repository:
+                                  nullable: true
+                                  type: string
+                                revision:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            glusterfs:
+                              nullable: true
+                              properties:
+                                path:
+                                  nullable: true
+                                  type: string
+                                endpoints:
+                                  nullable: true
+                                  type: string
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                              type: object
+                            hostPath:
+                              nullable: true
+                              properties:
+                                path:
+                                  nullable: true
+                                  type: string
+                                type:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            iscsi:
+                              nullable: true
+                              properties:
+                                chapAuthDiscovery:
+                                  nullable: true
+                                  type: boolean
+                                chapAuthSession:
+                                  nullable: true
+                                  type: boolean
+                                fsType:
+                                  nullable: true
+                                  type: string
+                                initiatorName:
+                                  nullable: true
+                                  type: string
+                                iqn:
+                                  nullable: true
+                                  type: string
+                                iscsiInterface:
+                                  nullable: true
+                                  type: string
+                                lun:
+                                  nullable: true
+                                  type: integer
+                                portals:
+                                  items:
+                                    type: string
+                                  nullable: true
+                                  type: array
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                                secretRef:
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                targetPortal:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            nfs:
+                              nullable: true
+                              properties:
+                                path:
+                                  nullable: true
+                                  type: string
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                                server:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            persistentVolumeClaim:
+                              nullable: true
+                              properties:
+                                claimName:
+                                  nullable: true
+                                  type: string
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                              type: object
+                            photonPersistentDisk:
+                              nullable: true
+                              properties:
+                                fsType:
+                                  nullable: true
+                                  type: string
+                                pdID:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            portworxVolume:
+                              nullable: true
+                              properties:
+                                fsType:
+                                  nullable: true
+                                  type: string
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                                volumeID:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            projected:
+                              nullable: true
+                              properties:
+                                defaultMode:
+                                  nullable: true
+                                  type: integer
+                                defaultUser:
+                                  nullable: true
+                                  type: integer
+                                sources:
+                                  items:
+                                    properties:
+                                      clusterTrustBundle:
+                                        nullable: true
+                                        properties:
+                                          name:
+                                            nullable: true
+                                            type: string
+                                          path:
+                                            nullable: true
+                                            type: string
+                                          labelSelector:
+                                            nullable: true
+                                            properties:
+                                              matchExpressions:
+                                                items:
+                                                  properties:
+                                                    key:
+                                                      nullable: true
+                                                      type: string
+                                                    operator:
+                                                      nullable: true
+                                                      type: string
+                                                    values:
+                                                      items:
+                                                        type: string
+                                                      nullable: true
+                                                      type: array
+                                                  type: object
+                                                nullable: true
+                                                type: array
+                                              matchLabels:
+                                                additionalProperties:
+                                                  type: string
+                                                nullable: true
+                                                type: object
+                                            type: object
+                                          optional:
+                                            nullable: true
+                                            type: boolean
+                                          signerName:
+                                            nullable: true
+                                            type: string
+                                          user:
+                                            nullable: true
+                                            type: integer
+                                        type: object
+                                      configMap:
+                                        nullable: true
+                                        properties:
+                                          name:
+                                            nullable: true
+                                            type: string
+                                          items:
+                                            items:
+                                              properties:
+                                                path:
+                                                  nullable: true
+                                                  type: string
+                                                key:
+                                                  nullable: true
+                                                  type: string
+                                                mode:
+                                                  nullable: true
+                                                  type: integer
+                                                user:
+                                                  nullable: true
+                                                  type: integer
+                                              type: object
+                                            nullable: true
+                                            type: array
+                                          optional:
+                                            nullable: true
+                                            type: boolean
+                                        type: object
+                                      downwardAPI:
+                                        nullable: true
+                                        properties:
+                                          items:
+                                            items:
+                                              properties:
+                                                path:
+                                                  nullable: true
+                                                  type: string
+                                                fieldRef:
+                                                  nullable: true
+                                                  properties:
+                                                    apiVersion:
+                                                      nullable: true
+                                                      type: string
+                                                    fieldPath:
+                                                      nullable: true
+                                                      type: string
+                                                  type: object
+                                                mode:
+                                                  nullable: true
+                                                  type: integer
+                                                resourceFieldRef:
+                                                  nullable: true
+                                                  properties:
+                                                    containerName:
+                                                      nullable: true
+                                                      type: string
+                                                    divisor:
+                                                      nullable: true
+                                                      pattern: "^[+-]?([0-9]+(\\.[0-9]*)?|\\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$"
+                                                      x-kubernetes-preserve-unknown-fields: true
+                                                    resource:
+                                                      nullable: true
+                                                      type: string
+                                                  type: object
+                                                user:
+                                                  nullable: true
+                                                  type: integer
+                                              type: object
+                                            nullable: true
+                                            type: array
+                                        type: object
+                                      podCertificate:
+                                        nullable: true
+                                        properties:
+                                          certificateChainPath:
+                                            nullable: true
+                                            type: string
+                                          credentialBundlePath:
+                                            nullable: true
+                                            type: string
+                                          keyPath:
+                                            nullable: true
+                                            type: string
+                                          keyType:
+                                            nullable: true
+                                            type: string
+                                          maxExpirationSeconds:
+                                            nullable: true
+                                            type: integer
+                                          signerName:
+                                            nullable: true
+                                            type: string
+                                          user:
+                                            nullable: true
+                                            type: integer
+                                          userAnnotations:
+                                            additionalProperties:
+                                              type: string
+                                            nullable: true
+                                            type: object
+                                        type: object
+                                      secret:
+                                        nullable: true
+                                        properties:
+                                          name:
+                                            nullable: true
+                                            type: string
+                                          items:
+                                            items:
+                                              properties:
+                                                path:
+                                                  nullable: true
+                                                  type: string
+                                                key:
+                                                  nullable: true
+                                                  type: string
+                                                mode:
+                                                  nullable: true
+                                                  type: integer
+                                                user:
+                                                  nullable: true
+                                                  type: integer
+                                              type: object
+                                            nullable: true
+                                            type: array
+                                          optional:
+                                            nullable: true
+                                            type: boolean
+                                        type: object
+                                      serviceAccountToken:
+                                        nullable: true
+                                        properties:
+                                          path:
+                                            nullable: true
+                                            type: string
+                                          audience:
+                                            nullable: true
+                                            type: string
+                                          expirationSeconds:
+                                            nullable: true
+                                            type: integer
+                                          user:
+                                            nullable: true
+                                            type: integer
+                                        type: object
+                                    type: object
+                                  nullable: true
+                                  type: array
+                              type: object
+                            quobyte:
+                              nullable: true
+                              properties:
+                                group:
+                                  nullable: true
+                                  type: string
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                                registry:
+                                  nullable: true
+                                  type: string
+                                tenant:
+                                  nullable: true
+                                  type: string
+                                user:
+                                  nullable: true
+                                  type: string
+                                volume:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            rbd:
+                              nullable: true
+                              properties:
+                                image:
+                                  nullable: true
+                                  type: string
+                                fsType:
+                                  nullable: true
+                                  type: string
+                                keyring:
+                                  nullable: true
+                                  type: string
+                                monitors:
+                                  items:
+                                    type: string
+                                  nullable: true
+                                  type: array
+                                pool:
+                                  nullable: true
+                                  type: string
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                                secretRef:
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                user:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            scaleIO:
+                              nullable: true
+                              properties:
+                                fsType:
+                                  nullable: true
+                                  type: string
+                                gateway:
+                                  nullable: true
+                                  type: string
+                                protectionDomain:
+                                  nullable: true
+                                  type: string
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                                secretRef:
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                sslEnabled:
+                                  nullable: true
+                                  type: boolean
+                                storageMode:
+                                  nullable: true
+                                  type: string
+                                storagePool:
+                                  nullable: true
+                                  type: string
+                                system:
+                                  nullable: true
+                                  type: string
+                                volumeName:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            secret:
+                              nullable: true
+                              properties:
+                                defaultMode:
+                                  nullable: true
+                                  type: integer
+                                defaultUser:
+                                  nullable: true
+                                  type: integer
+                                items:
+                                  items:
+                                    properties:
+                                      path:
+                                        nullable: true
+                                        type: string
+                                      key:
+                                        nullable: true
+                                        type: string
+                                      mode:
+                                        nullable: true
+                                        type: integer
+                                      user:
+                                        nullable: true
+                                        type: integer
+                                    type: object
+                                  nullable: true
+                                  type: array
+                                optional:
+                                  nullable: true
+                                  type: boolean
+                                secretName:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            storageos:
+                              nullable: true
+                              properties:
+                                fsType:
+                                  nullable: true
+                                  type: string
+                                readOnly:
+                                  nullable: true
+                                  type: boolean
+                                secretRef:
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      nullable: true
+                                      type: string
+                                  type: object
+                                volumeName:
+                                  nullable: true
+                                  type: string
+                                volumeNamespace:
+                                  nullable: true
+                                  type: string
+                              type: object
+                            vsphereVolume:
+                              nullable: true
+                              properties:
+                                fsType:
+                                  nullable: true
+                                  type: string
+                                storagePolicyID:
+                                  nullable: true
+                                  type: string
+                                storagePolicyName:
+                                  nullable: true
+                                  type: string
+                                volumePath:
+                                  nullable: true
+                                  type: string
+                              type: object
+                          required:
+                          - name
+                          type: object
+                        nullable: true
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
+                      workloadRef:
+                        nullable: true
+                        properties:
+                          name:
+                            nullable: true
+                            type: string
+                          podGroup:
+                            nullable: true
+                            type: string
+                          podGroupReplicaKey:
+                            nullable: true
+                            type: string
+                        type: object
+                    required:
+                    - containers
+                    type: object
+                required:
+                - spec
                 type: object
-                x-kubernetes-preserve-unknown-fields: true
             required:
             - template
             type: object
@@ -111,6 +3513,9 @@ spec:
               observedGeneration: -1
             description: "The observed state."
             properties:
+              acceptedSpec:
+                description: "The last valid spec as JSON, without replicas. It keeps running while the spec is invalid."
+                type: string
               busyReplicas:
                 description: "Workers that have a task or have not reported recently."
                 type: integer
@@ -152,6 +3557,9 @@ spec:
               observedGeneration:
                 description: "The generation that this status describes."
                 type: integer
+              previousSpec:
+                description: "The spec before the current rollout as JSON. Its template replaces lost outdated workers until the new ones are ready."
+                type: string
               probedTemplates:
                 additionalProperties:
                   description: "For workers that cannot report: an HTTP endpoint that responds with the text busy or idle. It is polled every 5 seconds. No response counts as busy."
@@ -169,16 +3577,16 @@ spec:
                   required:
                   - port
                   type: object
-                description: "The probe to which the workers of each template respond, by the template's hash. Outdated workers keep it when spec.probe changes."
+                description: "The probe of each template, by the template's hash. Outdated workers keep it when spec.probe changes."
                 type: object
               readyReplicas:
-                description: "Workers that have reported, or that run a template whose workers don't report. Pod readiness counts only during a rollout."
+                description: "Workers whose pods are Ready. If any worker reports, those with the current template must have reported too."
                 type: integer
               replicas:
                 description: "Workers that exist and are not being removed."
                 type: integer
               reportingTemplates:
-                description: "Hashes of the templates whose workers report. Silent workers of these templates count as busy, and those of other templates as idle."
+                description: "Hashes of the templates whose workers report."
                 items:
                   type: string
                 type: array

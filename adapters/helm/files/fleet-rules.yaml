@@ -8,6 +8,10 @@
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, create, patch, delete]
+# Each worker's token is in a Secret that its pod owns. The operator never reads one.
+- apiGroups: [""]
+  resources: [secrets]
+  verbs: [create]
 # Setting the owner of a Lease requires `delete` where OwnerReferencesPermissionEnforcement is enabled.
 - apiGroups: [coordination.k8s.io]
   resources: [leases]

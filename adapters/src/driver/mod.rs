@@ -32,7 +32,7 @@
 //! # }
 //! ```
 
-mod api;
+pub(crate) mod api;
 pub(crate) mod cluster;
 #[doc(hidden)]
 pub mod command;

@@ -32,20 +32,12 @@ pub(super) async fn report(
     path: PathParam,
     RawQuery(query): RawQuery,
 ) -> Result<Response, Problem> {
-    Ok(respond(&api.handle, id(&api, path)?, query.as_deref()).await)
+    let (executor, query) = (id(&api, path)?, query.unwrap_or_default());
+    Ok(reply(&api.handle, executor, &query).await?.into_response())
 }
 
 /// Applies the report in `query`, which an authenticated client sent about `executor`.
-pub(crate) async fn respond(
-    handle: &Handle,
-    executor: ExecutorId,
-    query: Option<&str>,
-) -> Response {
-    let result = reply(handle, executor, query.unwrap_or_default()).await;
-    result.into_response()
-}
-
-async fn reply(
+pub(super) async fn reply(
     handle: &Handle,
     executor: ExecutorId,
     query: &str,

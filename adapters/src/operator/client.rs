@@ -9,12 +9,13 @@ use crate::{
         KubeCluster,
         shared::objects::{ObjectError, Objects},
     },
-    port::Cluster,
+    port::{Cluster, ListParams, LogError, LogParams, LogText},
     status::{FleetStatus, ProblemView},
 };
+use evenkeel_core::{ExecutorId, observed::PodView};
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::{Value, json};
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 /// Why a request for a Fleet has failed.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -28,6 +29,7 @@ pub struct FleetClientError {
 
 /// A client for one Fleet object.
 pub struct FleetClient {
+    cluster: Arc<KubeCluster>,
     objects: Objects,
     name: String,
     namespace: String,
@@ -37,10 +39,12 @@ impl FleetClient {
     /// Returns a client for the Fleet with the name and the namespace of `cluster`'s fleet.
     #[must_use]
     pub fn new(cluster: KubeCluster) -> Self {
+        let cluster = Arc::new(cluster);
         Self {
             name: cluster.fleet().to_owned(),
             namespace: cluster.namespace().to_owned(),
-            objects: Objects::new(Arc::new(cluster)),
+            objects: Objects::new(cluster.clone()),
+            cluster,
         }
     }
 
@@ -77,6 +81,32 @@ impl FleetClient {
             remedy: remedy.to_owned(),
         });
         Ok(fleet)
+    }
+
+    /// Returns the Fleet's pods.
+    ///
+    /// # Errors
+    /// Fails if the pods cannot be listed.
+    pub async fn pods(&self) -> Result<Vec<PodView>, FleetClientError> {
+        let listing = self
+            .cluster
+            .list_pods(ListParams::default(), Duration::from_secs(30));
+        let listing = listing.await.map_err(|error| FleetClientError {
+            code: None,
+            message: format!(
+                "cannot list pods: {}",
+                crate::messages::failure(&error.failure)
+            ),
+        })?;
+        Ok(listing.pods)
+    }
+
+    /// Returns the log of a worker's main container.
+    ///
+    /// # Errors
+    /// Fails if the pod does not exist, or its log cannot be read.
+    pub async fn log(&self, id: ExecutorId, options: LogParams) -> Result<LogText, LogError> {
+        self.cluster.log(&id.pod_name(&self.name), options).await
     }
 
     /// Returns `spec.replicas`, from the scale subresource.

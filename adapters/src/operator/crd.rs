@@ -1,10 +1,10 @@
 //! The schema of the `Fleet` resource. The settings come from the table of fleet-file keys.
 
 use super::{
+    pod_schema::template_schema,
     resource::FleetResource,
-    settings::{settings, with_spec_names},
+    settings::{Setting, settings, with_spec_names},
 };
-use crate::file::keys::Key;
 use evenkeel_core::types::ID_PART_MAX;
 use kube::CustomResourceExt;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -25,7 +25,7 @@ impl JsonSchema for FleetResource {
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
         json_schema!({
             "type": "object",
-            "description": "A set of worker pods. Scale-in and rollouts remove only idle workers.",
+            "description": "A set of worker pods. Scale-in and rollouts let busy workers finish their tasks.",
             "required": ["spec"],
             "properties": {
                 "metadata": {"type": "object"},
@@ -62,7 +62,37 @@ fn probe_schema() -> Value {
     })
 }
 
-fn spec_schema() -> Value {
+fn amount_schema(description: &str) -> Value {
+    json!({"x-kubernetes-int-or-string": true, "minimum": 0, "pattern": "^[0-9]{1,6}%$", "description": description})
+}
+
+fn roll_schema() -> Value {
+    json!({
+        "type": "object",
+        "description": "How rollouts replace workers.",
+        "properties": {
+            "maxSurge": amount_schema("Maximum workers above the target, as a number or a percentage, \
+                which is rounded up. Draining workers don't count. Default: 25%."),
+            "maxUnavailable": amount_schema("Maximum workers below the target, as a number or a \
+                percentage, which is rounded down. Default: 0."),
+            "maxDraining": amount_schema("While this many workers are finishing their tasks, a rollout \
+                stops no further busy one. A number, or a percentage of replicas. Default: 200%."),
+            "waitForReports": field("boolean", "Whether a new worker must report before it replaces an \
+                old one, if any worker reports. Default: true."),
+        },
+        "x-kubernetes-validations": [{
+            "rule": "!has(self.maxSurge) || self.maxSurge != 0 || has(self.maxUnavailable) && self.maxUnavailable != 0",
+            "message": "maxSurge may be 0 only if maxUnavailable is not",
+        }],
+    })
+}
+
+pub(super) fn spec_schema() -> Value {
+    let mut template = template_schema();
+    template["description"] =
+        "The pod template, as in a Deployment. A change starts a rollout. With \
+        restartPolicy: Never, a worker that exits is replaced by a new pod."
+            .into();
     let mut schema = json!({
         "type": "object",
         "description": "The desired state.",
@@ -70,37 +100,46 @@ fn spec_schema() -> Value {
         "properties": {
             "replicas": {
                 "type": "integer", "format": "int32", "minimum": 0, "maximum": ID_PART_MAX, "default": 1,
-                "description": "Desired number of workers. Busy workers above it stay until they are idle.",
+                "description": "Desired number of workers. Busy workers above it finish their tasks first.",
             },
-            // A full pod schema would exceed the size limit of `kubectl apply`.
-            "template": schemaless("The pod template, as in a Deployment. A change starts a rollout. \
-                A worker that exits is replaced by a new pod."),
+            "template": template,
+            "minReadySeconds": {
+                "type": "integer", "format": "int32", "minimum": 0,
+                "description": "How long a pod must have been Ready before it counts. Default: 0.",
+            },
             "probe": probe_schema(),
-            "roll": field("object", "How rollouts replace workers."),
+            "roll": roll_schema(),
         },
     });
-    for setting in settings() {
+    for setting in settings().filter(|setting| !setting.is_amount()) {
         let steps = setting.in_spec.iter();
         let property = steps.fold(&mut schema, |parent, name| &mut parent["properties"][name]);
-        *property = setting_schema(setting.key);
+        *property = setting_schema(&setting);
     }
     schema
 }
 
-fn setting_schema(key: &Key) -> Value {
-    let (meaning, takes, default) = (key.meaning, key.takes, key.default_text());
+fn setting_schema(setting: &Setting) -> Value {
+    let (meaning, takes) = (setting.key.meaning, setting.key.takes);
+    let default = match setting.key.path {
+        "config.start_timeout" => "never".to_owned(),
+        _ => setting.key.default_text().to_string(),
+    };
     let description = format!("{meaning} Takes {takes}. Default: {default}.").replace('`', "");
     // The workers of a Fleet are always self-reporting.
-    let description = description.replace("a duration", "a duration in one unit (90s, 10m, 1h)");
+    let description = description.replace("a duration", "a duration (90s, 1h30m)");
     let description = description.replace("With self_reporting, how", "How");
     let description = with_spec_names(&description).replace("executor", "worker");
     match takes {
         "`true` or `false`" => field("boolean", &description),
         "a whole number" => json!({"type": "integer", "minimum": 0, "description": description}),
         "a whole number, or `none`" => {
-            json!({"x-kubernetes-int-or-string": true, "description": description})
+            json!({"x-kubernetes-int-or-string": true, "minimum": 0, "pattern": "^(none|[0-9]+)$", "description": description})
         }
-        _ => field("string", &description),
+        _ => {
+            let pattern = "^(never|0+|([0-9]+(ms|s|m|h))+)$";
+            json!({"type": "string", "pattern": pattern, "description": description})
+        }
     }
 }
 
@@ -125,25 +164,28 @@ fn status_schema() -> Value {
         "properties": {
             "observedGeneration": field("integer", "The generation that this status describes."),
             "replicas": field("integer", "Workers that exist and are not being removed."),
-            "readyReplicas": field("integer", "Workers that have reported, or that run a template \
-                whose workers don't report. Pod readiness counts only during a rollout."),
+            "readyReplicas": field("integer", "Workers whose pods are Ready. If any worker reports, \
+                those with the current template must have reported too."),
             "updatedReplicas": field("integer", "Workers with the current template."),
             "busyReplicas": field("integer", "Workers that have a task or have not reported recently."),
             "selector": field("string", "The label selector of the pods."),
             "reportingTemplates": {
                 "type": "array", "items": {"type": "string"},
-                "description": "Hashes of the templates whose workers report. Silent workers of these \
-                    templates count as busy, and those of other templates as idle.",
+                "description": "Hashes of the templates whose workers report.",
             },
             "probedTemplates": {
                 "type": "object", "additionalProperties": probe_schema(),
-                "description": "The probe to which the workers of each template respond, by the \
-                    template's hash. Outdated workers keep it when spec.probe changes.",
+                "description": "The probe of each template, by the template's \
+                    hash. Outdated workers keep it when spec.probe changes.",
             },
             "conditions": {
                 "type": "array", "items": condition, "description": "The Fleet's conditions.",
                 "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["type"],
             },
+            "acceptedSpec": field("string", "The last valid spec as JSON, without replicas. It keeps \
+                running while the spec is invalid."),
+            "previousSpec": field("string", "The spec before the current rollout as JSON. Its template \
+                replaces lost outdated workers until the new ones are ready."),
             "details": schemaless("The status that `evenkeel status` and `evenkeel explain` show."),
         },
     })

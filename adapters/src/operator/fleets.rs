@@ -2,6 +2,7 @@
 
 use super::{
     Context,
+    budget::{Budget, Update, container_limit},
     resource::{FleetResource, Key, Lenient, collection},
     runner,
 };
@@ -29,7 +30,7 @@ const RELIST_INTERVAL: Duration = Duration::from_secs(600);
 /// Duration of one watch request. It also bounds the time until a dead connection is noticed.
 const WATCH_TIMEOUT_S: u32 = 60;
 /// Number of Fleets per page of a list. Each page is buffered as a whole.
-const PAGE_SIZE: u32 = 100;
+const PAGE_SIZE: u32 = 20;
 
 /// Checks at startup that the resource is installed and may be listed.
 pub(super) async fn check_access(objects: &Objects, namespace: Option<&str>) -> Result<(), String> {
@@ -51,7 +52,9 @@ pub(super) async fn run(context: Arc<Context>, objects: &Objects, namespace: Opt
         Some(namespace) => Api::namespaced(client, namespace),
         None => Api::all(client),
     };
+    let memory_limit = context.options.memory_limit.or_else(container_limit);
     let mut fleets = Fleets {
+        budget: Budget::new(memory_limit.filter(|_| namespace.is_none())),
         context,
         runners: HashMap::new(),
     };
@@ -62,13 +65,14 @@ pub(super) async fn run(context: Arc<Context>, objects: &Objects, namespace: Opt
 
 struct Runner {
     /// The latest version of the Fleet. Dropping the sender stops the runner.
-    updates: Option<watch::Sender<Arc<FleetResource>>>,
+    updates: Option<watch::Sender<Arc<Update>>>,
     task: JoinHandle<()>,
 }
 
 struct Fleets {
     context: Arc<Context>,
     runners: HashMap<Key, Runner>,
+    budget: Budget,
 }
 
 impl Fleets {
@@ -89,7 +93,9 @@ impl Fleets {
                 Ok(Event::InitDone) => {
                     let listed = std::mem::take(&mut listed);
                     self.runners.retain(|key, runner| {
-                        runner.updates.take_if(|_| !listed.contains(key));
+                        if runner.updates.take_if(|_| !listed.contains(key)).is_some() {
+                            self.budget.release(key);
+                        }
                         !runner.task.is_finished()
                     });
                 }
@@ -109,19 +115,20 @@ impl Fleets {
         if fleet.metadata.deletion_timestamp.is_some() {
             return self.stop(&key);
         }
-        let runner = self.runners.get(&key);
+        let (update, runner) = (self.budget.admit(fleet), self.runners.get(&key));
         if let Some(updates) = runner.and_then(|runner| runner.updates.as_ref()) {
             let known = updates.borrow().clone();
-            if known.metadata.uid == fleet.metadata.uid && !updates.is_closed() {
-                if known.generation() != fleet.generation() {
-                    updates.send_replace(Arc::new(fleet));
+            let (old, new) = (&known.fleet.metadata, &update.fleet.metadata);
+            if old.uid == new.uid && !updates.is_closed() {
+                if old.resource_version != new.resource_version || known.refusal != update.refusal {
+                    updates.send_replace(Arc::new(update));
                 }
                 return;
             }
         }
         // An earlier Fleet of this name must have released its Lease first.
         let previous = self.runners.remove(&key).map(|runner| runner.task);
-        let (updates, receiver) = watch::channel(Arc::new(fleet));
+        let (updates, receiver) = watch::channel(Arc::new(update));
         let context = self.context.clone();
         let run = async move {
             if let Some(previous) = previous {
@@ -139,6 +146,7 @@ impl Fleets {
 
     /// Stops a Fleet's runner. Garbage collection deletes its pods.
     fn stop(&mut self, key: &Key) {
+        self.budget.release(key);
         if let Some(runner) = self.runners.get_mut(key) {
             runner.updates = None;
         }

@@ -5,26 +5,42 @@
 //!
 //! This module serves the `evenkeel` command, and is not a stable API.
 
+mod budget;
 mod client;
+mod controller;
 mod crd;
+mod credentials;
 mod dry_run;
 mod fleet_thread;
 mod fleets;
+mod history;
+mod hooks;
+mod incidents;
 mod leader;
+mod leader_label;
+mod pod_schema;
+mod pods;
 mod probe;
 mod publisher;
 mod resource;
 mod runner;
 mod settings;
+mod starting;
+mod state_label;
 mod status;
+mod tls;
 mod token_key;
+mod validate;
+mod wording;
 mod workers;
 
 pub use client::{FleetClient, FleetClientError};
 pub use crd::definition;
 pub use settings::{GROUP, spec_from_file};
+pub use tls::Tls;
+pub use validate::{is_fleet, validate};
 
-use self::{fleet_thread::FleetThread, leader::Leader};
+use self::{fleet_thread::FleetThread, leader::Leader, starting::StartingSlots};
 use crate::{
     http::worker_api::{self, Registry},
     kube::{
@@ -33,10 +49,8 @@ use crate::{
     },
 };
 use std::{pin::pin, sync::Arc, time::Duration};
-use tokio::{net::TcpListener, runtime::Handle, sync::Semaphore, time::timeout};
+use tokio::{net::TcpListener, runtime::Handle, sync::watch, time::timeout};
 
-/// Maximum number of fleets that acquire their Leases and list their pods at the same time.
-const MAX_STARTING: usize = 8;
 /// How long writes in flight may take at shutdown before the leader Lease is released.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -48,6 +62,10 @@ pub struct Options {
     pub all_namespaces: bool,
     /// The URL at which workers reach the operator's listener.
     pub url: Option<String>,
+    /// The operator's own pod, if it is to have the label `evenkeel.dev/leader` while it leads.
+    pub pod: Option<String>,
+    /// The memory that the operator may use, in bytes. Defaults to the limit of its container.
+    pub memory_limit: Option<u64>,
     /// Called with the namespace and the name of a Fleet that is gone, so that its metrics can be
     /// removed. The `metrics` facade has no way to do that.
     pub on_fleet_removed: Option<fn(&str, &str)>,
@@ -76,17 +94,20 @@ struct Context {
     token_key: String,
     term: Term,
     registry: Arc<Registry>,
-    starting: Arc<Semaphore>,
+    /// The CA with which workers verify an `https` URL.
+    ca: Option<watch::Receiver<String>>,
+    starting: StartingSlots,
 }
 
 /// Runs the operator in the namespace of `cluster` until `stop` resolves. Workers report to
-/// `listener`. They keep running however the operator ends.
+/// `listener` or `tls`. They keep running however the operator ends.
 ///
 /// # Errors
 /// Fails if the Fleets or the token key cannot be read at startup, or if leadership is lost.
 pub async fn run(
     cluster: KubeCluster,
     listener: Option<TcpListener>,
+    tls: Option<Tls>,
     options: Options,
     stop: impl Future<Output = ()>,
 ) -> Result<(), OperatorError> {
@@ -120,15 +141,23 @@ pub async fn run(
         namespace,
         token_key,
         term: leader.term(),
-        registry: Arc::default(),
-        starting: Arc::new(Semaphore::new(MAX_STARTING)),
+        registry: Arc::new(Registry::new(leader.term())),
+        ca: tls.as_ref().and_then(Tls::ca),
+        starting: StartingSlots::new(),
     });
     let server = listener.map(|listener| worker_api::serve(listener, context.registry.clone()));
     let server = server.map(|server| thread.runtime.spawn(server));
+    let tls_server = tls.map(|tls| thread.runtime.spawn(tls.serve(context.registry.clone())));
+    let label_own_pod = async {
+        match &context.options.pod {
+            Some(pod) => leader_label::hold(&objects, &context.namespace, pod).await,
+            None => std::future::pending().await,
+        }
+    };
     let lead = async {
         leader.acquire().await;
-        context.registry.set_leading();
         tokio::select! {
+            () = label_own_pod => {}
             () = leader.hold() => {}
             () = fleets::run(context.clone(), &objects, scope.as_deref()) => {}
         }
@@ -143,6 +172,9 @@ pub async fn run(
     context.term.end();
     drop(lead);
     if let Some(server) = server {
+        server.abort();
+    }
+    if let Some(server) = tls_server {
         server.abort();
     }
     let _ = timeout(FLUSH_TIMEOUT, connection.flush_writes()).await;

@@ -27,7 +27,12 @@ pub(super) enum Activity {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Probe {
     port: NonZeroU16,
+    #[serde(default = "root")]
     path: String,
+}
+
+fn root() -> String {
+    "/".to_owned()
 }
 
 impl Probe {

@@ -72,6 +72,17 @@ impl FleetResource {
         self.metadata.generation.unwrap_or_default()
     }
 
+    /// Returns `spec.replicas`, without building the rest of the spec in memory.
+    pub fn replicas(&self) -> Option<i64> {
+        #[derive(Deserialize)]
+        struct Scale {
+            replicas: Option<i64>,
+        }
+        serde_json::from_str::<Scale>(self.spec.0.get())
+            .ok()?
+            .replicas
+    }
+
     pub fn owner_reference(&self) -> OwnerReference {
         OwnerReference {
             api_version: Self::api_version(&()).into_owned(),

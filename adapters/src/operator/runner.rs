@@ -1,198 +1,217 @@
 //! Runs one Fleet: starts its controller, applies edits, and publishes its status.
 
 use super::{
-    Context, dry_run,
+    Context,
+    budget::Update,
+    controller::Controller,
+    dry_run,
+    history::{History, Workers},
     publisher::Publisher,
-    resource::FleetResource,
     settings::{GROUP, Spec},
-    status::{Observation, is_synced},
-    workers::{self, Workers},
+    status::is_synced,
+    workers,
 };
-use crate::{
-    Handle,
-    driver::{
-        cluster::Backend,
-        reported::{Report, ReportedFleet},
-        settings::changed_immutable_keys,
-    },
-    http::worker_api::Endpoint,
-    kube::KubeCluster,
-    shell::Identity,
-};
+use crate::{Handle, driver::reported::Report};
 use evenkeel_core::input::Shutdown;
-use std::{
-    hash::{BuildHasher, RandomState},
-    sync::Arc,
-    time::Duration,
-};
+use futures::FutureExt;
+use std::{panic::AssertUnwindSafe, sync::Arc, time::Duration};
 use tokio::{
     sync::watch,
-    time::{Instant, MissedTickBehavior, interval, sleep, sleep_until, timeout},
+    time::{Instant, MissedTickBehavior, interval_at, sleep, sleep_until, timeout},
 };
 
 /// Minimum interval between status writes.
 const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 /// Delay before a failed status write is retried, or a failed controller is restarted.
 const RETRY_DELAY: Duration = Duration::from_secs(5);
-/// How long a controller may take to start before the status says so and other Fleets go ahead.
-const START_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a controller may take to start before other Fleets go ahead.
+const SLOT_TIMEOUT: Duration = Duration::from_secs(2);
+/// How much longer it may take before the status says so.
+const START_TIMEOUT: Duration = Duration::from_secs(8);
 /// How long a stopping controller may take to release its Lease.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Runs a Fleet until the sender of `updates` is dropped.
-pub(super) async fn run(context: Arc<Context>, updates: watch::Receiver<Arc<FleetResource>>) {
-    let fleet = updates.borrow().clone();
-    let mut runner = Runner {
-        publisher: Publisher::new(context.clone(), &fleet),
-        context,
-        updates,
-    };
-    let (namespace, name) = fleet.key();
-    drop(fleet);
-    while runner.updates.has_changed().is_ok() {
-        runner.run_latest().await;
-    }
-    if let Some(on_removed) = runner.context.options.on_fleet_removed {
+pub(super) async fn run(context: Arc<Context>, updates: watch::Receiver<Arc<Update>>) {
+    let (namespace, name) = updates.borrow().fleet.key();
+    restart_after_panics(|| async {
+        let mut runner = Runner::new(context.clone(), updates.clone());
+        while runner.updates.has_changed().is_ok() {
+            runner.run_latest().await;
+        }
+    })
+    .await;
+    if let Some(on_removed) = context.options.on_fleet_removed {
         on_removed(&namespace, &name);
+    }
+}
+
+async fn restart_after_panics<F: Future<Output = ()>>(run: impl Fn() -> F) {
+    while AssertUnwindSafe(run()).catch_unwind().await.is_err() {
+        tracing::error!("the Fleet's runner has panicked, and is restarted");
+        sleep(RETRY_DELAY).await;
     }
 }
 
 struct Runner {
     context: Arc<Context>,
-    updates: watch::Receiver<Arc<FleetResource>>,
+    updates: watch::Receiver<Arc<Update>>,
     publisher: Publisher,
-}
-
-/// A running controller, and the spec that it has.
-struct Controller {
-    fleet: ReportedFleet,
-    cluster: Arc<KubeCluster>,
-    spec: Spec,
-    workers: Workers,
+    history: History,
     /// The latest generation of the spec, and why it was not applied, if it was not.
     generation: i64,
     error: Option<String>,
+    /// Whether the latest spec was dropped for its size.
+    is_refused: bool,
 }
 
 impl Runner {
-    /// Runs a controller for the latest spec until it must stop or restart. If the spec is invalid,
-    /// waits for the next one, and leaves the pods as they are.
-    async fn run_latest(&mut self) {
-        let starting = self.context.starting.clone().acquire_owned().await;
-        if self.updates.has_changed().is_err() {
-            return;
-        }
-        let fleet = self.updates.borrow_and_update().clone();
-        let generation = fleet.generation();
-        let started = self.start(&fleet).await;
-        drop(fleet);
-        match started {
-            Ok(mut controller) => {
-                let handle = controller.fleet.handle().clone();
-                let _ = timeout(START_TIMEOUT, wait_until_synced(&handle)).await;
-                drop(starting);
-                self.supervise(&mut controller).await;
-                let _ = handle.shutdown(Shutdown::Leave);
-                let stopped = timeout(STOP_TIMEOUT, controller.fleet.finished()).await;
-                if let Ok(Err(error)) = stopped {
-                    tracing::error!("{error}");
-                    sleep(RETRY_DELAY).await;
-                }
-            }
-            Err(error) => {
-                drop(starting);
-                if self.publisher.publish(generation, None, Some(&error)).await {
-                    tracing::warn!("invalid spec: {error}");
-                    let _ = self.updates.changed().await;
-                } else {
-                    sleep(RETRY_DELAY).await;
-                }
-            }
+    fn new(context: Arc<Context>, updates: watch::Receiver<Arc<Update>>) -> Self {
+        let publisher = Publisher::new(context.clone(), &updates.borrow().fleet);
+        Self {
+            history: History::of(&publisher.stored),
+            publisher,
+            context,
+            updates,
+            generation: 0,
+            error: None,
+            is_refused: false,
         }
     }
 
-    async fn start(&self, fleet: &FleetResource) -> Result<Controller, String> {
-        let (context, (namespace, name)) = (&self.context, &fleet.key());
+    /// Runs a controller for the latest valid spec until it must stop or restart. If there has never
+    /// been one, waits for the next edit, and leaves the pods as they are.
+    async fn run_latest(&mut self) {
+        let namespace = self.updates.borrow().fleet.key().0;
+        let slot = self.context.starting.acquire(&namespace).await;
+        if self.updates.has_changed().is_err() {
+            return;
+        }
+        let update = self.updates.borrow_and_update().clone();
+        self.publisher.observe(&update.fleet);
+        let started = Box::pin(self.start(&update)).await;
+        drop(update);
+        let mut controller = match started {
+            Ok(controller) => Box::new(controller),
+            Err(error) => {
+                drop(slot);
+                self.error = Some(error);
+                match self.publish(None).await {
+                    true => drop(self.updates.changed().await),
+                    false => sleep(RETRY_DELAY).await,
+                }
+                return sleep(STATUS_INTERVAL).await;
+            }
+        };
+        let handle = controller.handle().clone();
+        let _ = timeout(SLOT_TIMEOUT, wait_until_started(&handle)).await;
+        drop(slot);
+        let _ = timeout(START_TIMEOUT, wait_until_started(&handle)).await;
+        Box::pin(self.supervise(&mut controller)).await;
+        let _ = handle.shutdown(Shutdown::Leave);
+        if let Ok(Err(error)) = timeout(STOP_TIMEOUT, controller.fleet.finished()).await {
+            tracing::error!("{error}");
+            sleep(RETRY_DELAY).await;
+        }
+    }
+
+    async fn start(&mut self, update: &Update) -> Result<Controller, String> {
+        let (context, fleet) = (self.context.clone(), &update.fleet);
+        self.generation = fleet.generation();
         // A pod in this namespace could use the operator's service account and its token key.
-        if context.options.all_namespaces && *namespace == context.namespace {
+        if context.options.all_namespaces && fleet.key().0 == context.namespace {
             return Err("a cluster-wide operator runs no Fleets in its own namespace".to_owned());
         }
-        let (spec, owner) = (Spec::of(fleet)?, fleet.owner_reference());
-        let cluster = context.connection.cluster(namespace, name);
-        let cluster = cluster.during(context.term.clone(), owner.clone());
-        let direct = cluster.direct();
-        if !self.publisher.stored.has_accepted(fleet.generation()) {
-            dry_run::check(&direct, &spec).await?;
+        if self.history.accepted.is_empty() {
+            self.history = History::of(&self.publisher.stored);
         }
-        // Tokens depend only on this key and the fleet's name, which is not unique.
-        let key = format!("{}/{}", context.token_key, owner.uid);
-        let backend = Backend {
-            cluster: Arc::new(cluster),
-            kube: Some(direct.clone()),
-            owner: Some(owner),
+        let spec = self.resolve(update, None).await?;
+        Controller::start(&context, fleet, spec, &self.publisher.stored).await
+    }
+
+    /// Returns the spec to run: the latest one if it is valid, and otherwise the last valid one with
+    /// the latest `replicas`.
+    async fn resolve(
+        &mut self,
+        update: &Update,
+        controller: Option<&Controller>,
+    ) -> Result<Spec, String> {
+        let fleet = &update.fleet;
+        self.is_refused = update.refusal.is_some();
+        let result = self.accept(update, controller).await;
+        let error = result.as_ref().err().cloned();
+        if let Some(error) = error.as_ref().filter(|_| error != self.error) {
+            tracing::warn!("invalid spec: {error}");
+        }
+        (self.generation, self.error) = (fleet.generation(), error);
+        let spec = result.or_else(|error| self.history.last_valid(fleet).ok_or(error))?;
+        Ok(spec.with_previous(self.history.previous_spec(fleet)))
+    }
+
+    async fn accept(
+        &mut self,
+        Update { fleet, refusal }: &Update,
+        controller: Option<&Controller>,
+    ) -> Result<Spec, String> {
+        refusal.clone().map_or(Ok(()), Err)?;
+        let raw = serde_json::from_str(fleet.spec.0.get());
+        let raw = raw.map_err(|error| format!("spec: {error}"))?;
+        let spec = Spec::parse(&fleet.metadata, &raw)?;
+        let stored = &self.publisher.stored;
+        let mut workers = match stored.replicas {
+            0 => Workers::None,
+            _ => Workers::Other,
         };
-        let started = ReportedFleet::start(&spec.settings, backend, |builder| {
-            let builder = builder
-                .metrics_namespace(namespace)
-                .identity(lease_identity(&context.namespace));
-            match &context.options.url {
-                Some(url) => builder
-                    .url(format!("{url}/fleets/{namespace}/{name}"))
-                    .api_token(&key),
-                None => builder,
+        if !self.history.has_template_of(&raw) && !stored.has_accepted(fleet.generation()) {
+            let (namespace, name) = fleet.key();
+            let cluster = self.context.connection.cluster(&namespace, &name).direct();
+            dry_run::check(&cluster, &spec).await?;
+            if let Some(controller) = controller {
+                workers = controller.current_workers().await.unwrap_or(workers);
             }
-        });
-        let started = started.map_err(|error| error.to_string())?;
-        let handle = started.handle();
-        let endpoint = Endpoint::new(handle.clone(), &key);
-        context.registry.insert(namespace, name, &endpoint);
-        Ok(Controller {
-            workers: Workers::new(handle.clone(), endpoint, &self.publisher.stored),
-            cluster: direct,
-            fleet: started,
-            spec,
-            generation: fleet.generation(),
-            error: None,
-        })
+        }
+        self.history.accept(&raw, workers);
+        Ok(spec)
     }
 
     /// Serves a controller until its Fleet is gone, it has failed, or an edit needs a restart.
     async fn supervise(&mut self, controller: &mut Controller) {
-        let handle = controller.fleet.handle().clone();
+        let handle = controller.handle().clone();
         let (mut status, mut details) = (handle.status(), handle.details());
-        let mut polls = interval(workers::INTERVAL);
+        let mut polls = interval_at(Instant::now() + workers::INTERVAL, workers::INTERVAL);
         polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        self.poll(controller).await;
         let (mut is_stale, mut next_write) = (true, Instant::now());
         loop {
-            let template = controller.template();
             tokio::select! {
                 changed = self.updates.changed() => {
-                    let fleet = self.updates.borrow_and_update().clone();
-                    if changed.is_err() || !controller.apply(&fleet).await {
+                    let update = self.updates.borrow_and_update().clone();
+                    let is_foreign_status = self.publisher.observe(&update.fleet);
+                    // A refused spec is admitted without an edit once there is room for it.
+                    let is_edit = update.fleet.generation() != self.generation
+                        || self.is_refused && update.refusal.is_none();
+                    if changed.is_err() || is_edit && !self.apply(&update, controller).await {
                         return;
+                    }
+                    if !is_edit && !is_foreign_status {
+                        continue;
                     }
                 }
                 report = controller.fleet.next() => match report {
-                    Some(Report::Event(event)) => controller.workers.on_event(&event),
+                    Some(Report::Event(event)) => controller.on_event(&event),
                     Some(Report::Warning(warning)) => tracing::warn!("{warning}"),
                     None => return,
                 },
                 Ok(()) = status.changed(), if !is_stale => {}
                 Ok(()) = details.changed(), if !is_stale => {}
                 () = controller.workers.next_probe() => continue,
-                _ = polls.tick() => {
-                    // This also refreshes the parts of the status that change without notification:
-                    // the number of busy workers, and the cluster's explanations.
-                    let probe = controller.spec.probe.as_ref();
-                    if probe.is_none() && controller.workers.is_quiet() && status.borrow().at_target {
-                        continue;
-                    }
-                    controller.workers.poll(template, probe).await;
-                }
+                // This also refreshes the parts of the status that change without notification: the
+                // number of busy workers, and the cluster's explanations.
+                _ = polls.tick() => self.poll(controller).await,
                 () = sleep_until(next_write), if is_stale => {
                     status.mark_unchanged();
                     details.mark_unchanged();
-                    is_stale = !self.publish(controller).await;
+                    is_stale = !self.publish(Some(controller)).await;
                     let delay = if is_stale { RETRY_DELAY } else { STATUS_INTERVAL };
                     next_write = Instant::now() + delay;
                     continue;
@@ -202,75 +221,71 @@ impl Runner {
         }
     }
 
-    async fn publish(&mut self, controller: &mut Controller) -> bool {
-        let template = controller.template();
-        controller.workers.refresh(template).await;
-        // This query is queued behind the latest edit, so the status reflects that edit.
-        let observation = Observation {
-            fleet: controller.fleet.handle().fleet_status().await,
-            sources: controller.workers.sources.clone(),
-            probe_error: controller.workers.probe_error(),
-            template,
+    /// Applies an edit, or records why it is invalid. Returns `false` if the controller must restart.
+    async fn apply(&mut self, update: &Update, controller: &mut Controller) -> bool {
+        let Ok(spec) = self.resolve(update, Some(controller)).await else {
+            return true;
         };
-        let (generation, error) = (controller.generation, controller.error.as_deref());
-        self.publisher
-            .publish(generation, Some(observation), error)
-            .await
-    }
-}
-
-impl Controller {
-    /// Returns the hash of the current template.
-    fn template(&self) -> u64 {
-        self.spec.settings.file.groups[GROUP].desired().template
-    }
-
-    /// Applies an edit, or records why it is invalid. Returns `false` if the edit changes a setting
-    /// that is fixed for a controller's lifetime.
-    async fn apply(&mut self, fleet: &FleetResource) -> bool {
-        self.generation = fleet.generation();
-        let mut spec = Spec::of(fleet);
-        if let Ok(new) = &spec
-            && new.settings.file.groups[GROUP].desired().template != self.template()
-            && let Err(error) = dry_run::check(&self.cluster, new).await
-        {
-            spec = Err(error);
-        }
-        if let Ok(new) = &spec
-            && !changed_immutable_keys(&self.spec.settings.keys, &new.settings.keys).is_empty()
-        {
+        if controller.must_restart_for(&spec) {
             return false;
         }
-        self.error = spec.and_then(|spec| self.reconfigure(spec)).err();
-        if let Some(error) = &self.error {
+        if let Err(error) = controller.reconfigure(spec) {
             tracing::warn!("invalid spec: {error}");
+            self.error = Some(error);
         }
         true
     }
 
-    fn reconfigure(&mut self, spec: Spec) -> Result<(), String> {
-        let handle = self.fleet.handle();
-        if let Some((_, error)) = self
-            .spec
-            .settings
-            .send_changes(handle, &spec.settings)
-            .pop()
-        {
-            return Err(error.to_string());
+    async fn poll(&mut self, controller: &mut Controller) {
+        for (reason, note) in controller.poll().await {
+            tracing::warn!("{note}");
+            self.publisher.write_event("Warning", reason, &note).await;
         }
-        self.spec = spec;
-        Ok(())
+    }
+
+    /// Updates the status. Returns `false` if that must be retried.
+    async fn publish(&mut self, controller: Option<&mut Controller>) -> bool {
+        let mut observation = None;
+        if let Some(controller) = controller {
+            let fleet = &observation.insert(controller.observe().await).fleet;
+            let group = fleet.groups.get(GROUP).filter(|_| is_synced(fleet));
+            let is_rolled_out =
+                group.is_some_and(|it| it.outdated == 0 && (it.ready > 0 || it.desired == 0));
+            if is_rolled_out && !std::mem::take(&mut self.history.previous).is_empty() {
+                controller.forget_previous_template();
+            }
+        }
+        let spec = (self.generation, self.error.as_deref());
+        self.publisher
+            .publish(spec, &self.history, observation)
+            .await
     }
 }
 
-async fn wait_until_synced(handle: &Handle) {
+/// Waits until the controller has listed its pods, or one of its requests has failed.
+async fn wait_until_started(handle: &Handle) {
     let mut status = handle.status();
-    while !is_synced(&handle.fleet_status().await) && status.changed().await.is_ok() {}
+    loop {
+        let fleet = handle.fleet_status().await;
+        if is_synced(&fleet) || !fleet.failing_operations.is_empty() {
+            return;
+        }
+        // A failed request does not change the status.
+        if let Ok(Err(_)) = timeout(Duration::from_millis(100), status.changed()).await {
+            return;
+        }
+    }
 }
 
-/// Returns a new identity for a fleet's Lease. Identities with the same name take over from each
-/// other at once, which is safe because only the holder of the namespace's leader Lease uses it.
-fn lease_identity(namespace: &str) -> Identity {
-    let unique = u32::try_from(RandomState::new().hash_one(0) >> 32).unwrap_or_default();
-    Identity::synthetic(&format!("evenkeel-operator.{namespace}"), unique)
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
+
+    #[tokio::test(start_paused = true)]
+    async fn runner_that_panics_is_restarted() {
+        let runs = AtomicU32::new(0);
+        restart_after_panics(|| async { assert!(runs.fetch_add(1, Relaxed) >= 2) }).await;
+        assert_eq!(runs.into_inner(), 3);
+    }
 }

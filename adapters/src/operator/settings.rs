@@ -3,15 +3,20 @@
 //! Only the keys in [`ALLOWED`] are copied. A Fleet therefore cannot choose its cluster, namespace,
 //! owner or lease, even if the server stores fields that the schema does not have.
 
-use super::{probe::Probe, resource::FleetResource};
+use super::probe::Probe;
 use crate::{
+    PodTemplate,
     driver::settings::Settings,
     file::{
         self, FileError,
         keys::{self, Key},
     },
 };
-use kube::ResourceExt;
+use evenkeel_core::{
+    Span,
+    service::{Amount, Service},
+};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde_json::{Map, Value, json};
 
 /// The name of a Fleet's only group.
@@ -29,7 +34,8 @@ const ALLOWED: [&str; 8] = [
     "config.start_timeout",
 ];
 
-/// Without this annotation, Argo CD shows a pod that never restarts as progressing.
+/// Without this annotation, Argo CD shows a pod that never restarts as progressing. It is part of
+/// every template's hash.
 const ARGO_ANNOTATION: &str = "argocd.argoproj.io/ignore-restart-policy";
 /// One fleet's share of the concurrent writes of the shared connection.
 const MAX_CONCURRENT_CREATES: u32 = 16;
@@ -93,27 +99,36 @@ fn set(value: &mut Value, path: &[String], new: Value) {
 }
 
 /// A validated spec.
+#[derive(Clone)]
 pub(super) struct Spec {
     pub settings: Settings,
     pub probe: Option<Probe>,
+    /// The template that replaces lost outdated workers during a rollout.
+    pub previous_template: Option<PodTemplate>,
 }
 
 impl Spec {
     /// Validates a Fleet's spec. The error names the field and the problem.
-    pub fn of(fleet: &FleetResource) -> Result<Self, String> {
-        let spec = serde_json::from_str::<Value>(fleet.spec.0.get());
-        let spec = &spec.map_err(|error| format!("spec: {error}"))?;
+    pub fn parse(metadata: &ObjectMeta, spec: &Value) -> Result<Self, String> {
+        let service = parse_service(spec)?;
         // Spread the relists of many fleets over five minutes.
-        let uid = fleet.uid().unwrap_or_default();
+        let uid = metadata.uid.as_deref().unwrap_or_default();
         let spread = uid
             .bytes()
             .fold(0, |sum, byte| (sum * 31 + u32::from(byte)) % 300);
         let mut file = json!({
-            "fleet": fleet.name_any(),
+            "fleet": metadata.name.as_deref().unwrap_or_default(),
             "cluster": "kube",
             "shutdown": "leave",
             "config": {
-                "on_max_failures": "back_off",
+                // As in a Deployment, a pod that cannot start stays to show why.
+                "start_timeout": "never",
+                "container_error_timeout": "never",
+                // These concern only pods that don't restart their containers.
+                "check_all_containers": true,
+                "backoff_first": "2s",
+                "quota_retry": "2s",
+                "quota_retry_max": "30s",
                 "drain_timeout": "never",
                 // The leader's term guards each write, so a fleet's own Lease can outlast a backlog.
                 "lease_duration": "60s",
@@ -121,25 +136,101 @@ impl Spec {
                 "relist_every": format!("{}s", 300 + spread),
             },
             "groups": {GROUP: {
-                "target": spec["replicas"],
+                "target": spec.get("replicas").filter(|it| !it.is_null()).unwrap_or(&json!(1)),
                 "template": pod_template(spec["template"].clone()),
                 "self_reporting": true,
             }},
         });
         for setting in settings() {
             let value = get(spec, &setting.in_spec);
-            if !value.is_null() {
+            if value.as_str().is_some_and(|text| text.ends_with('%')) && setting.is_amount() {
+                // The file's value applies only to the replacements of `roll.every`.
+                set(&mut file, &setting.in_file, 1.into());
+            } else if !value.is_null() {
                 set(&mut file, &setting.in_file, value.clone());
             }
         }
         let probe = Some(&spec["probe"]).filter(|probe| !probe.is_null());
         let parsed = file::parse_with_keys(&file.to_string(), "", None);
         let (file, keys) = parsed.map_err(|error| describe(&error))?;
-        Ok(Self {
+        let mut spec = Self {
             settings: Settings::new(file, keys, |_| true),
             probe: probe.map(Probe::parse).transpose()?,
-        })
+            previous_template: None,
+        };
+        spec.change_service(|unset| *unset = service);
+        Ok(spec)
     }
+
+    /// Sets the spec from before the current rollout.
+    pub fn with_previous(mut self, previous: Option<Self>) -> Self {
+        let hash = previous.as_ref().map(Self::template);
+        self.change_service(|service| service.previous_template = hash);
+        self.previous_template = previous.map(|it| it.settings.file.groups[GROUP].template.clone());
+        self
+    }
+
+    fn change_service(&mut self, change: impl FnOnce(&mut Service)) {
+        let group = self.settings.file.config.groups.get_mut(GROUP);
+        if let Some(workers) = group.and_then(|group| group.self_reporting.as_mut()) {
+            change(workers.service.get_or_insert_default());
+        }
+    }
+
+    /// Returns the hash of the current template.
+    pub fn template(&self) -> u64 {
+        self.settings.file.groups[GROUP].desired().template
+    }
+
+    /// Returns the hashes of the current and the previous template.
+    pub fn templates(&self) -> impl Iterator<Item = u64> + use<> {
+        let previous = self.previous_template.as_ref().map(PodTemplate::hash);
+        previous.into_iter().chain([self.template()])
+    }
+
+    /// Describes the first misspelled or mistyped field of the template.
+    pub fn pod_mistake(&self) -> Option<String> {
+        let mut warnings = self.settings.file.warnings.iter();
+        warnings.find(|it| it.is_pod_mistake()).map(describe)
+    }
+}
+
+impl Setting {
+    /// Returns whether a Fleet also accepts a percentage for this key.
+    pub fn is_amount(&self) -> bool {
+        matches!(
+            self.in_spec.last().map(String::as_str),
+            Some("maxSurge" | "maxUnavailable")
+        )
+    }
+}
+
+/// Reads the fields that a fleet file does not have.
+fn parse_service(spec: &Value) -> Result<Service, String> {
+    let (mut service, roll) = (Service::default(), &spec["roll"]);
+    for (name, amount) in [
+        ("maxSurge", &mut service.max_surge),
+        ("maxUnavailable", &mut service.max_unavailable),
+        ("maxDraining", &mut service.max_draining),
+    ] {
+        let count = roll[name].as_u64().and_then(|count| count.try_into().ok());
+        let percent = roll[name]
+            .as_str()
+            .and_then(|it| it.strip_suffix('%')?.parse().ok());
+        match count.map(Amount::Count).or(percent.map(Amount::Percent)) {
+            Some(parsed) => *amount = parsed,
+            None if roll[name].is_null() => {}
+            None => {
+                let expected = "expected a whole number, or a percentage such as 25%";
+                return Err(format!("spec.roll.{name}: {expected}"));
+            }
+        }
+    }
+    service.wait_for_reports = roll["waitForReports"] != false;
+    let min_ready = spec["minReadySeconds"].as_u64().unwrap_or(0);
+    service.min_ready = Span(min_ready.saturating_mul(1000));
+    service.restart_containers = spec["template"]["spec"]["restartPolicy"] != "Never";
+    Ok(service)
 }
 
 /// Adapts a template that may have been copied from a Deployment.
@@ -216,7 +307,7 @@ fn collect_unhandled(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{file::ClusterKind, operator::resource::FleetSpec};
+    use crate::file::ClusterKind;
 
     fn parse(extra: Value) -> Result<Spec, String> {
         let pod = json!({"restartPolicy": "Always", "containers": [{"name": "w", "image": "w:1"}]});
@@ -224,8 +315,17 @@ mod tests {
         for (key, value) in extra.as_object().into_iter().flatten() {
             spec[key] = value.clone();
         }
-        let spec = serde_json::value::to_raw_value(&spec).expect("JSON");
-        Spec::of(&FleetResource::new("tasks", FleetSpec(spec)))
+        let metadata = serde_json::from_value(json!({"name": "tasks"})).expect("metadata");
+        Spec::parse(&metadata, &spec)
+    }
+
+    /// A different hash would replace all running workers at an upgrade.
+    #[test]
+    fn template_has_the_hash_that_version_0_1_computed() {
+        assert_eq!(
+            parse(json!({})).expect("valid").template(),
+            0xb6ad_6b89_b64d_cb3d
+        );
     }
 
     #[test]

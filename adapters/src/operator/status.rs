@@ -2,7 +2,8 @@
 
 use super::{
     probe::Probe,
-    settings::{GROUP, pascal_case, with_spec_names},
+    settings::{GROUP, pascal_case},
+    wording::for_fleet,
 };
 use crate::{
     api::labels,
@@ -20,13 +21,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) const READY: &str = "Ready";
 pub(super) const STALLED: &str = "Stalled";
+const REPORTING: &str = "Reporting";
 pub(super) const INVALID_SPEC: &str = "InvalidSpec";
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Status {
     pub observed_generation: i64,
-    replicas: u64,
+    pub replicas: u64,
     ready_replicas: u64,
     updated_replicas: u64,
     busy_replicas: u64,
@@ -35,6 +37,11 @@ pub(super) struct Status {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     probed_templates: BTreeMap<String, Probe>,
     conditions: Vec<Condition>,
+    /// The two specs of the [`History`](super::history::History).
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub accepted_spec: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub previous_spec: String,
     /// A [`FleetStatus`] without its times, which refer to the clock of one controller.
     #[serde(skip_serializing_if = "Value::is_null")]
     pub details: Value,
@@ -51,18 +58,18 @@ pub(super) struct Condition {
     last_transition_time: String,
 }
 
-/// How the operator learns whether the workers of each template are busy. It is stored in the
-/// status, because the next operator must not take their silence for idleness.
+/// How the operator learns whether the workers of each template are busy. If the status loses this,
+/// the labels of their pods still protect busy workers.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Sources {
     /// The hashes of the templates whose workers report.
     pub reporting: BTreeSet<u64>,
-    /// The probe to which the workers of a template have responded, by its hash.
+    /// The probe of each template, by its hash.
     pub probed: BTreeMap<u64, Probe>,
 }
 
 impl Sources {
-    /// Returns whether a worker of this template has reported or responded to a probe.
+    /// Returns whether a worker of this template has reported, or is probed.
     pub fn covers(&self, template: u64) -> bool {
         self.reporting.contains(&template) || self.probed.contains_key(&template)
     }
@@ -74,8 +81,10 @@ pub(super) struct Observation {
     pub sources: Sources,
     /// Why the latest probe of some worker has failed.
     pub probe_error: Option<String>,
-    /// The hash of the current template.
-    pub template: u64,
+    /// Whether a worker with the current template has reported or responded to a probe.
+    pub has_reported: bool,
+    /// A pod whose reports were recently refused.
+    pub refused: Option<String>,
 }
 
 /// The overall state of a Fleet.
@@ -121,6 +130,11 @@ impl Status {
         self.observed_generation == generation && !is_invalid
     }
 
+    /// Returns whether version 0.1 has written this status.
+    pub fn is_legacy(&self) -> bool {
+        self.observed_generation > 0 && self.accepted_spec.is_empty() && !self.details.is_null()
+    }
+
     /// Returns whether there are workers, and all of them are ready.
     pub fn are_all_workers_ready(&self) -> bool {
         self.replicas > 0 && self.ready_replicas >= self.replicas
@@ -137,10 +151,16 @@ impl Status {
     pub fn next(
         &self,
         (name, generation): (&str, i64),
-        observation: Option<Observation>,
+        mut observation: Option<Observation>,
         error: Option<&str>,
         now: &str,
     ) -> Self {
+        let groups = observation
+            .iter_mut()
+            .flat_map(|it| it.fleet.groups.values_mut());
+        groups
+            .flat_map(|group| &mut group.reasons)
+            .for_each(for_fleet);
         let mut next = Self {
             observed_generation: generation,
             // kubectl cannot parse `!=` in the selector of a scale subresource.
@@ -178,6 +198,12 @@ impl Status {
             }
             (None, None) => (Phase::Reconciling, "Starting".to_owned(), String::new()),
         };
+        let (phase, reason, message) = match self.lasting_stall(generation, observation.as_ref()) {
+            Some(stall) if phase == Phase::Reconciling => {
+                (Phase::Stalled, stall.reason.clone(), stall.message.clone())
+            }
+            _ => (phase, reason, message),
+        };
         set(READY, phase == Phase::Ready, &reason, &message);
         for (kind, of) in [
             ("Reconciling", Phase::Reconciling),
@@ -190,23 +216,29 @@ impl Status {
             return next;
         };
         if is_synced(&observation.fleet) {
-            match (
-                observation.sources.covers(observation.template),
-                &observation.probe_error,
-            ) {
-                (true, error) => set(
-                    "Reporting",
-                    true,
-                    "WorkersReport",
-                    error.as_deref().unwrap_or_default(),
-                ),
-                (false, Some(error)) => set("Reporting", false, "ProbeFailed", error),
-                (false, None) => set("Reporting", false, "NoReports", NO_REPORTS),
+            let (is_true, reason, message) = reporting(&observation);
+            // Without workers, nothing shows whether they would respond to the probe.
+            let has_no_workers = observation.fleet.groups[GROUP].current == 0;
+            let is_kept = has_no_workers && self.condition(REPORTING).is_some();
+            match is_kept && !observation.sources.probed.is_empty() {
+                true => set(REPORTING, true, "WorkersReport", ""),
+                false => set(REPORTING, is_true, reason, &message),
             }
             next.set_counts(&observation);
         }
         next.details = without_times(observation.fleet);
         next
+    }
+
+    /// Returns the stalled rollout of this status if it has made no progress since. A new operator
+    /// would otherwise report progress until its own timeout.
+    fn lasting_stall(&self, generation: i64, now: Option<&Observation>) -> Option<&Condition> {
+        let group = now?.fleet.groups.get(GROUP)?;
+        let has_progressed = group.ready > self.ready_replicas
+            || group.outdated < self.replicas.saturating_sub(self.updated_replicas);
+        let is_same = self.observed_generation == generation && !has_progressed;
+        let stall = self.condition(STALLED);
+        stall.filter(|stall| is_same && stall.reason != INVALID_SPEC)
     }
 
     fn set_counts(&mut self, observation: &Observation) {
@@ -226,22 +258,34 @@ impl Status {
 }
 
 const NO_REPORTS: &str = "no worker with the current template has reported or responded to a \
-    probe; without a probe, these workers count as idle";
+    probe; without a probe, such workers are removed as in a Deployment";
+
+/// Returns the status, the reason and the message of the condition `Reporting`.
+fn reporting(observation: &Observation) -> (bool, &'static str, String) {
+    if let Some(pod) = &observation.refused {
+        let message = format!("reports for pod {pod} are refused, because their token is invalid");
+        return (false, "ReportsRefused", message);
+    }
+    match (observation.has_reported, observation.probe_error.clone()) {
+        (true, error) => (true, "WorkersReport", error.unwrap_or_default()),
+        (false, Some(error)) => (false, "ProbeFailed", error),
+        (false, None) => (false, "NoReports", NO_REPORTS.to_owned()),
+    }
+}
 
 /// Returns the phase of a running fleet, with a reason and a message.
 fn assess(fleet: &FleetStatus) -> (Phase, String, String) {
     let Some(group) = fleet.groups.get(GROUP) else {
         return (Phase::Reconciling, "Starting".to_owned(), String::new());
     };
-    // Busy workers above the target may stay for hours, so they must not hold up a deployment.
+    // Draining workers may stay for hours, so they must not hold up a deployment.
     if is_synced(fleet) && group.ready.saturating_sub(group.outdated) >= group.desired {
         let (ready, desired) = (group.ready, group.desired);
-        let message = match ready > desired {
-            true => format!(
-                "{ready} workers are ready, {desired} desired; busy ones stay until they are idle"
-            ),
-            false => format!("{ready} of {desired} workers are ready"),
-        };
+        let mut message = format!("{ready} of {desired} workers are ready");
+        let mut reasons = group.reasons.iter();
+        if let Some(draining) = reasons.find(|view| view.reason == Reason::WaitingForTasks) {
+            message += &format!("; {} more finish their tasks", draining.executors);
+        }
         return (Phase::Ready, "Available".to_owned(), message);
     }
     let reasons = group.all_reasons();
@@ -252,7 +296,7 @@ fn assess(fleet: &FleetStatus) -> (Phase, String, String) {
         let message = format!("{} workers have an outdated template", group.outdated);
         return (Phase::Reconciling, "RollingOut".to_owned(), message);
     };
-    let mut message = with_spec_names(&main.message);
+    let mut message = main.message.clone();
     // A stalled rollout has no explanation of its own, but its replacements may have one.
     let own = main.unmet.and_then(|unmet| group.unmet.get(&unmet));
     let mut explained = own.into_iter().chain(group.unmet.values());
@@ -271,10 +315,7 @@ fn without_times(mut fleet: FleetStatus) -> Value {
     fleet.nodes_left_out.clear();
     for group in fleet.groups.values_mut() {
         group.unmet.values_mut().for_each(|view| view.until = None);
-        for view in &mut group.reasons {
-            view.until = None;
-            view.remedy = with_spec_names(&view.remedy);
-        }
+        group.reasons.iter_mut().for_each(|view| view.until = None);
     }
     serde_json::to_value(fleet).unwrap_or_default()
 }
@@ -310,7 +351,8 @@ mod tests {
             fleet,
             sources: sources(),
             probe_error: None,
-            template: 7,
+            has_reported: true,
+            refused: None,
         })
     }
 

@@ -1,6 +1,7 @@
 //! Per-executor additions to a group's pod template.
 
 use super::{avoid::exclude_nodes, grant::apply_grant, protection::protect};
+use crate::api::labels;
 use evenkeel_core::{ExecutorId, Name, Snapshot, config::ResourceIncrease, input::Grant};
 use serde_json::Value;
 
@@ -15,6 +16,8 @@ pub(crate) struct Extras {
     pub avoid: Vec<Name>,
     /// Whether the pod is created with the annotations that protect it from autoscalers (SPOT).
     pub protect_from_autoscalers: bool,
+    /// Whether the kubelet restarts the pod's containers (SERVICE).
+    pub restart_containers: bool,
     /// The executor's number, if one was assigned.
     pub number: Option<u32>,
     /// Additional environment variables, such as the executor's token.
@@ -44,6 +47,11 @@ impl Extras {
         exclude_nodes(pod, &self.avoid);
         if self.protect_from_autoscalers {
             protect(pod);
+        }
+        // This is not part of the template, so that the template's hash does not depend on it.
+        if self.restart_containers {
+            pod["spec"]["restartPolicy"] = "Always".into();
+            pod["metadata"]["annotations"][labels::RESTARTS] = "true".into();
         }
     }
 }

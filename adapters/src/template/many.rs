@@ -151,6 +151,15 @@ impl Templates {
         }
     }
 
+    /// Removes all templates but those with these hashes.
+    #[cfg(feature = "operator")]
+    pub(crate) fn retain(&mut self, hashes: &[u64]) {
+        self.all.retain(|(hash, _), _| hashes.contains(hash));
+        for order in self.insertion_order.values_mut() {
+            order.retain(|hash| hashes.contains(hash));
+        }
+    }
+
     /// Removes the templates of all groups for which `is_kept` returns `false`.
     pub(crate) fn retain_groups(&mut self, is_kept: impl Fn(&Group) -> bool) {
         self.newest.retain(|group, _| is_kept(group));

@@ -2,8 +2,8 @@
 
 pub mod access;
 pub mod bind;
-mod certificate;
-mod polled;
+pub(crate) mod certificate;
+pub(crate) mod polled;
 #[cfg_attr(not(unix), path = "no_socket.rs")]
 pub mod socket;
 pub mod token;

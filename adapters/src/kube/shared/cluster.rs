@@ -2,7 +2,7 @@
 
 use super::{SharedConnection, Term, fleet_lease::FleetLease};
 use crate::{
-    api::{pod::OwnerReference, waits::PendingReason},
+    api::{labels, pod::OwnerReference, waits::PendingReason},
     kube::KubeCluster,
     port::{
         Cluster, Lease, LeaseError, LeaseRequest, ListParams, LogError, LogParams, LogText, Request,
@@ -10,11 +10,12 @@ use crate::{
 };
 use async_trait::async_trait;
 use evenkeel_core::{
-    Name, Revision, Uid,
+    ExecutorId, Name, Revision, Uid,
     input::{self, Failure},
     observed::{Error, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
 use futures::{StreamExt as _, stream::BoxStream};
+use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::timeout;
 
@@ -22,12 +23,20 @@ use tokio::time::timeout;
 /// was never sent is reported as refused instead of unclear.
 const MAX_QUEUE_TIME: Duration = Duration::from_secs(20);
 
+/// The operator's steps around the creation of each pod.
+#[async_trait]
+pub(crate) trait CreateHooks: Send + Sync {
+    async fn before_create(&self, id: ExecutorId, pod: &mut Value);
+    async fn after_create(&self, id: ExecutorId, uid: &Uid);
+}
+
 /// A [`Cluster`] for one fleet that uses the shared watch and the shared request limits.
 pub struct SharedCluster {
     shared: Arc<SharedConnection>,
     direct: Arc<KubeCluster>,
     /// Set if a leader Lease stands in for the renewals of the fleet's own.
     lease: Option<FleetLease>,
+    hooks: Option<Arc<dyn CreateHooks>>,
 }
 
 impl SharedCluster {
@@ -36,13 +45,19 @@ impl SharedCluster {
             shared,
             direct: Arc::new(direct),
             lease: None,
+            hooks: None,
         }
     }
 
     /// Allows writes only during `term`, stops renewing the fleet's Lease, and makes `owner` the
-    /// owner of that Lease.
-    pub(crate) fn during(mut self, term: Term, owner: OwnerReference) -> Self {
-        self.lease = Some(FleetLease::new(term, owner));
+    /// owner of that Lease. Each pod is created through `hooks`.
+    pub(crate) fn during(
+        mut self,
+        term: Term,
+        owner: OwnerReference,
+        hooks: Arc<dyn CreateHooks>,
+    ) -> Self {
+        (self.lease, self.hooks) = (Some(FleetLease::new(term, owner)), Some(hooks));
         self
     }
 
@@ -90,7 +105,24 @@ impl Cluster for SharedCluster {
     }
 
     async fn submit(&self, request: Request) -> Outcome {
-        self.in_turn(self.direct.submit(request)).await
+        let (Some(hooks), Request::Create { name, manifest }) = (&self.hooks, &request) else {
+            return self.in_turn(self.direct.submit(request)).await;
+        };
+        let mut pod: Value = serde_json::from_str(manifest).unwrap_or_default();
+        let id = pod["metadata"]["labels"][labels::EXECUTOR].as_str();
+        let Some(id) = id.and_then(|id| id.parse().ok()) else {
+            return Outcome::Refused(Refusal::Invalid("the pod has no executor label".into()));
+        };
+        hooks.before_create(id, &mut pod).await;
+        let (name, manifest) = (name.clone(), pod.to_string());
+        drop((pod, request));
+        let outcome = self
+            .in_turn(self.direct.submit(Request::Create { name, manifest }))
+            .await;
+        if let Outcome::Done { uid: Some(uid), .. } = &outcome {
+            hooks.after_create(id, uid).await;
+        }
+        outcome
     }
 
     async fn resize_of(&self, pod: &str, limit: u64) -> Option<(Name, u64)> {

@@ -10,6 +10,7 @@ mod pod_router;
 mod pod_watch;
 mod term;
 
+pub(crate) use cluster::CreateHooks;
 pub use cluster::SharedCluster;
 pub(crate) use term::Term;
 

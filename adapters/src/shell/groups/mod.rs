@@ -215,6 +215,12 @@ impl Handle {
         (groups.clone().filter(is_pool).count(), groups.count())
     }
 
+    /// Frees the memory of all templates but those with these hashes.
+    #[cfg(feature = "operator")]
+    pub(crate) fn retain_templates(&self, hashes: &[u64]) {
+        lock(&self.desired).requests_mut().templates.retain(hashes);
+    }
+
     /// Returns whether a current or recent template runs its pods as the service account `name`.
     #[cfg(feature = "http")]
     pub(crate) fn uses_service_account(&self, name: &str) -> bool {

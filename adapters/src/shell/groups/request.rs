@@ -211,7 +211,11 @@ pub(in crate::shell) fn extras_for(action: &Action, controller: &Controller) -> 
             executor, group, ..
         } => {
             let more_disk = controller.config().group(group).more_disk;
-            Extras::from_snapshot(controller.snapshot(), *executor, more_disk)
+            let service = controller.config().service(group);
+            Extras {
+                restart_containers: service.is_some_and(|service| service.restart_containers),
+                ..Extras::from_snapshot(controller.snapshot(), *executor, more_disk)
+            }
         }
         _ => Extras::default(),
     }

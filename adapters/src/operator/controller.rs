@@ -1,0 +1,296 @@
+//! The running controller of one Fleet, with the operator's additions to it.
+
+use super::{
+    Context,
+    credentials::Credentials,
+    history,
+    hooks::Hooks,
+    incidents::Incidents,
+    pods::Pods,
+    resource::FleetResource,
+    settings::{GROUP, Spec},
+    state_label::{StateLabels, Templates},
+    status::{Observation, Status},
+    workers::Workers,
+};
+use crate::{
+    Event, Handle,
+    driver::{cluster::Backend, reported::ReportedFleet, settings::changed_immutable_keys},
+    http::worker_api::Endpoint,
+    lock::lock,
+    port::{Cluster, ListParams},
+    shell::Identity,
+    template,
+};
+use evenkeel_core::{ExecutorState, Snapshot, observed::RecordedState, plan::Class};
+use std::{
+    collections::BTreeSet,
+    hash::{BuildHasher, RandomState},
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use tokio::time::{sleep, timeout};
+
+/// How long the controller gets to observe the labels of adopted pods before the status is written.
+const LABEL_DELAY: Duration = Duration::from_millis(200);
+const LIST_TIMEOUT: Duration = Duration::from_secs(30);
+
+pub(super) struct Controller {
+    pub fleet: ReportedFleet,
+    pub workers: Workers,
+    spec: Spec,
+    hooks: Arc<Hooks>,
+    labels: StateLabels,
+    incidents: Incidents,
+    /// The status that version 0.1 has left, until its pods have been adopted.
+    legacy_status: Option<Status>,
+    /// The templates that, according to that status, have never reported.
+    silent_templates: BTreeSet<u64>,
+}
+
+impl Controller {
+    pub async fn start(
+        context: &Arc<Context>,
+        fleet: &FleetResource,
+        spec: Spec,
+        stored: &Status,
+    ) -> Result<Self, String> {
+        let ((namespace, name), owner) = (&fleet.key(), fleet.owner_reference());
+        // Tokens depend only on this key and the fleet's name, which is not unique.
+        let key = format!("{}/{}", context.token_key, owner.uid);
+        let pods = Pods {
+            context: context.clone(),
+            fleet: fleet.key(),
+        };
+        let hooks = Arc::new(Hooks {
+            credentials: Credentials::new(pods.clone(), &key),
+            probed: Mutex::default(),
+            pods,
+        });
+        let cluster = context.connection.cluster(namespace, name);
+        let cluster = cluster.during(context.term.clone(), owner.clone(), hooks.clone());
+        let mut sources = stored.sources();
+        if spec.probe.is_none()
+            && sources.probed.remove(&spec.template()).is_some()
+            && !sources.reporting.contains(&spec.template())
+        {
+            forget_probe_results(&cluster, &hooks.pods, spec.template()).await;
+        }
+        let backend = Backend {
+            kube: Some(cluster.direct()),
+            cluster: Arc::new(cluster),
+            owner: Some(owner),
+        };
+        let mut previous = template::Templates::new();
+        if let Some(template) = &spec.previous_template {
+            previous.also(GROUP, template.clone());
+        }
+        let started = ReportedFleet::start(&spec.settings, backend, |builder| {
+            let builder = builder
+                .templates(previous)
+                .metrics_namespace(namespace)
+                .identity(lease_identity(&context.namespace));
+            let builder = match &context.ca {
+                Some(ca) => builder.api_ca(ca.clone()),
+                None => builder,
+            };
+            match &context.options.url {
+                Some(url) => builder
+                    .url(format!("{url}/fleets/{namespace}/{name}"))
+                    .api_token(&key),
+                None => builder,
+            }
+        });
+        let started = started.map_err(|error| error.to_string())?;
+        let handle = started.handle();
+        let endpoint = Endpoint::new(handle.clone(), &key, hooks.clone());
+        context.registry.insert(namespace, name, &endpoint);
+        let mut controller = Self {
+            workers: Workers::new(handle.clone(), endpoint, sources),
+            fleet: started,
+            spec,
+            hooks,
+            labels: StateLabels::default(),
+            incidents: Incidents::default(),
+            legacy_status: stored.is_legacy().then(|| stored.clone()),
+            silent_templates: BTreeSet::new(),
+        };
+        controller.record_probe();
+        Ok(controller)
+    }
+
+    pub fn handle(&self) -> &Handle {
+        self.fleet.handle()
+    }
+
+    pub fn on_event(&mut self, event: &Event) {
+        self.workers.on_event(event);
+        self.incidents.on_event(event);
+    }
+
+    /// Returns whether the controller cannot switch to `spec` while it runs. Removing the probe is
+    /// such a change, because the controller cannot forget that workers have responded.
+    pub fn must_restart_for(&self, spec: &Spec) -> bool {
+        let loses_probe = self.spec.probe.is_some() && spec.probe.is_none();
+        loses_probe && spec.template() == self.spec.template()
+            || !changed_immutable_keys(&self.spec.settings.keys, &spec.settings.keys).is_empty()
+    }
+
+    pub fn reconfigure(&mut self, spec: Spec) -> Result<(), String> {
+        let outgoing = std::mem::replace(&mut self.spec, spec);
+        self.record_probe();
+        let mut rejected = outgoing
+            .settings
+            .send_changes(self.handle(), &self.spec.settings);
+        if let Some((_, error)) = rejected.pop() {
+            self.spec = outgoing;
+            return Err(error.to_string());
+        }
+        // Creates of the outgoing template may still be retried.
+        let kept: Vec<_> = self.spec.templates().chain([outgoing.template()]).collect();
+        self.handle().retain_templates(&kept);
+        Ok(())
+    }
+
+    /// Stops replacing lost workers with the previous template.
+    pub fn forget_previous_template(&mut self) {
+        let _ = self.reconfigure(self.spec.clone().with_previous(None));
+    }
+
+    fn record_probe(&mut self) {
+        let probed = &mut self.workers.sources.probed;
+        probed.extend(
+            self.spec
+                .probe
+                .clone()
+                .map(|probe| (self.spec.template(), probe)),
+        );
+        *lock(&self.hooks.probed) = probed.keys().copied().collect();
+    }
+
+    async fn snapshot(&self) -> Option<Snapshot> {
+        self.handle()
+            .snapshot()
+            .await
+            .ok()
+            .filter(Snapshot::is_acting)
+    }
+
+    /// Describes the current workers, or returns `None` if they are not known yet.
+    pub async fn current_workers(&self) -> Option<history::Workers> {
+        let snapshot = self.snapshot().await?;
+        let current = || snapshot.executors().filter(|(_, worker)| worker.counts());
+        let ready = |template: u64| {
+            let is_ready = |it: &ExecutorState<'_>| it.is_pod_ready() && it.template() == template;
+            current().filter(|(_, worker)| is_ready(worker)).count()
+        };
+        let previous = self.spec.previous_template.as_ref();
+        Some(match current().next() {
+            None => history::Workers::None,
+            _ if ready(self.spec.template()) > previous.map_or(0, |it| ready(it.hash())) => {
+                history::Workers::MostlyOutgoing
+            }
+            _ => history::Workers::Other,
+        })
+    }
+
+    /// Does the periodic work for each worker. Returns the reason and the note of each new Event.
+    pub async fn poll(&mut self) -> Vec<(&'static str, String)> {
+        let Some(snapshot) = self.snapshot().await else {
+            return Vec::new();
+        };
+        let is_migrating = self.adopt_legacy_pods(&snapshot);
+        self.workers.refresh(&snapshot, self.spec.templates());
+        self.workers.probe(&snapshot, self.spec.probe.as_ref());
+        self.record_probe();
+        let templates = Templates {
+            probed: &lock(&self.hooks.probed).clone(),
+            silent: &self.silent_templates,
+        };
+        self.labels.sync(&self.hooks.pods, &snapshot, &templates);
+        if is_migrating && timeout(LIST_TIMEOUT, self.labels.flush()).await == Ok(true) {
+            sleep(LABEL_DELAY).await;
+        }
+        self.repair_tokens(&snapshot).await;
+        let mut events = self.incidents.poll(&self.hooks.pods, &snapshot).await;
+        events.extend(self.hooks.credentials.take_exposure().map(|refusal| {
+            let note =
+                format!("new pods contain their tokens, because Secrets are refused: {refusal}");
+            ("TokenInPod", note)
+        }));
+        events
+    }
+
+    /// Takes over what the status of version 0.1 says about its pods, which have no state label.
+    /// Returns whether this call has done that.
+    fn adopt_legacy_pods(&mut self, snapshot: &Snapshot) -> bool {
+        let Some(status) = self.legacy_status.take() else {
+            return false;
+        };
+        let sources = status.sources();
+        for (id, worker) in snapshot.executors() {
+            if !sources.covers(worker.template()) {
+                self.silent_templates.insert(worker.template());
+            } else if status.are_all_workers_ready() && !worker.is_registered() {
+                // A busy worker may not report for hours, and the Fleet would be unready meanwhile.
+                let _ = self.handle().busy(id);
+            }
+        }
+        true
+    }
+
+    /// Creates the missing Secrets of pending pods, and replaces a pod whose Secret is refused.
+    async fn repair_tokens(&self, snapshot: &Snapshot) {
+        let credentials = &self.hooks.credentials;
+        credentials.retain(|id| snapshot.executor(*id).is_some());
+        for (id, worker) in snapshot.executors() {
+            if worker.class() == Some(Class::Pending)
+                && !worker.is_registered()
+                && let Some(uid) = worker.uid()
+                && !credentials.repair_token(id, uid).await
+            {
+                let _ = self.handle().kill([id]);
+            }
+        }
+    }
+
+    pub async fn observe(&mut self) -> Observation {
+        let (template, mut has_reported) = (self.spec.template(), false);
+        if let Some(snapshot) = self.snapshot().await {
+            self.workers.refresh(&snapshot, self.spec.templates());
+            let mut workers = snapshot.executors();
+            has_reported = workers.any(|(_, it)| it.template() == template && it.is_registered());
+        }
+        // This query is queued behind the latest edit, so the status reflects that edit.
+        Observation {
+            fleet: self.handle().fleet_status().await,
+            has_reported: has_reported || self.workers.sources.reporting.contains(&template),
+            sources: self.workers.sources.clone(),
+            probe_error: self.workers.probe_error(),
+            refused: self
+                .workers
+                .endpoint
+                .refused()
+                .map(|id| self.hooks.pods.name(id)),
+        }
+    }
+}
+
+/// Marks the pods of a template whose probe was removed as silent, so that they can be removed
+/// without an answer.
+async fn forget_probe_results(cluster: &impl Cluster, pods: &Pods, template: u64) {
+    let listing = cluster.list_pods(ListParams::default(), LIST_TIMEOUT).await;
+    for pod in listing.into_iter().flat_map(|listing| listing.pods) {
+        let id = pod.labels.executor.as_ref().and_then(|id| id.parse().ok());
+        if let Some(id) = id.filter(|_| pod.labels.template == Some(template)) {
+            pods.record_state(id, &pod.uid, RecordedState::Silent).await;
+        }
+    }
+}
+
+/// Returns a new identity for a fleet's Lease. Identities with the same name take over from each
+/// other at once, which is safe because only the holder of the namespace's leader Lease uses it.
+fn lease_identity(namespace: &str) -> Identity {
+    let unique = u32::try_from(RandomState::new().hash_one(0) >> 32).unwrap_or_default();
+    Identity::synthetic(&format!("evenkeel-operator.{namespace}"), unique)
+}

@@ -1,0 +1,60 @@
+//! Checks a Fleet manifest without a cluster.
+
+use super::{budget::check_size, crd::spec_schema, settings::Spec};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use serde_json::Value;
+
+/// Returns whether a document is a Fleet.
+#[must_use]
+pub fn is_fleet(document: &Value) -> bool {
+    let api_version = document["apiVersion"].as_str().unwrap_or_default();
+    document["kind"] == "Fleet" && api_version.starts_with("evenkeel.dev/")
+}
+
+/// Checks a Fleet as the API server and the operator would.
+///
+/// # Errors
+/// The message names the first invalid field, and its problem.
+pub fn validate(fleet: &Value) -> Result<(), String> {
+    let spec = &fleet["spec"];
+    if spec["template"].is_null() {
+        return Err("spec.template: required field is missing".to_owned());
+    }
+    check_size(spec.to_string().len())?;
+    let metadata = ObjectMeta {
+        name: fleet["metadata"]["name"].as_str().map(str::to_owned),
+        ..ObjectMeta::default()
+    };
+    // The fleet file's checks suggest the right spelling, so they go first.
+    if let Some(mistake) = Spec::parse(&metadata, spec)?.pod_mistake() {
+        return Err(mistake);
+    }
+    check_fields(spec, &spec_schema(), "spec")
+}
+
+/// Fails for the first field that the schema does not have, or that has another type.
+fn check_fields(value: &Value, schema: &Value, path: &str) -> Result<(), String> {
+    let (has_type, expected) = match schema["type"].as_str() {
+        Some("integer") => (value.is_i64(), "a whole number, without quotes"),
+        Some("boolean") => (value.is_boolean(), "true or false, without quotes"),
+        Some("string") => (value.is_string(), "a string"),
+        Some("object") => (value.is_object(), "a map"),
+        _ => (true, ""),
+    };
+    if !has_type && !value.is_null() {
+        return Err(format!("{path}: expected {expected}"));
+    }
+    for (index, item) in value.as_array().into_iter().flatten().enumerate() {
+        check_fields(item, &schema["items"], &format!("{path}[{index}]"))?;
+    }
+    let Some((fields, known)) = value.as_object().zip(schema["properties"].as_object()) else {
+        return Ok(());
+    };
+    fields.iter().try_for_each(|(name, value)| {
+        let path = format!("{path}.{name}");
+        let schema = known
+            .get(name)
+            .ok_or_else(|| format!("{path}: unknown field"))?;
+        check_fields(value, schema, &path)
+    })
+}

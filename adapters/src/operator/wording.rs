@@ -1,0 +1,47 @@
+//! Explains a Fleet's state with the names of its own fields, instead of fleet-file keys.
+
+use super::settings::with_spec_names;
+use crate::status::ReasonView;
+use evenkeel_core::details::Reason;
+
+/// Rewrites the message and the remedy of a reason for the users of a Fleet.
+pub(super) fn for_fleet(view: &mut ReasonView) {
+    let (message, remedy) = match view.reason {
+        Reason::NoLease => (
+            "another operator or driver holds the Fleet's Lease, or the Lease can't be written",
+            "check that only one operator serves this namespace, and read its log",
+        ),
+        Reason::BackingOff => (
+            "pods have failed repeatedly, so their replacements are delayed",
+            "read the Fleet's Events; a new template ends the delay",
+        ),
+        Reason::Quota => ("a resource quota is full", "raise it, or lower replicas"),
+        Reason::Throttled => (&*view.message, "wait"),
+        Reason::WaitingForRegistration => (
+            "the worker is running, but has not reported or responded to the probe",
+            "check its log and the condition Reporting; if this template is not meant to report, \
+             set roll.waitForReports to false",
+        ),
+        Reason::WarmingUp => ("the pod has not been Ready for minReadySeconds yet", "wait"),
+        Reason::PodNotReady => (
+            "the pod is not Ready",
+            "wait, or check the pod's restarts, readiness probes and sidecars",
+        ),
+        Reason::Excess => (
+            "the worker is no longer needed, but cannot be removed yet",
+            "wait for draining workers to finish, or raise roll.maxDraining",
+        ),
+        Reason::WaitingForTasks => (
+            &*view.message,
+            "wait, set busyTimeout, or delete the pod; `kubectl get pods -L evenkeel.dev/state` \
+             shows which one it is",
+        ),
+        _ => (&*view.message, &*view.remedy),
+    };
+    let convert = |text| {
+        with_spec_names(text)
+            .replace("executor", "worker")
+            .replace("driver", "operator")
+    };
+    (view.message, view.remedy) = (convert(message), convert(remedy));
+}
