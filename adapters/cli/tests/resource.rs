@@ -105,11 +105,70 @@ fn deployment_is_imported_as_a_fleet() {
 }
 
 #[test]
-fn import_reports_what_a_fleet_lacks() {
-    let input = format!("{DEPLOYMENT}  minReadySeconds: 20\n");
-    let (code, _, errors) = evenkeel("import - --resource", &input);
-    assert_eq!(code, 1);
-    assert!(errors.contains("minReadySeconds: a Fleet has"), "{errors}");
+fn import_of_an_autoscaled_deployment_loses_nothing() {
+    let input = "
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: tasks
+  labels: {team: shop, version: '1.10'}
+  annotations: {owner: 'yes', deployment.kubernetes.io/revision: '7'}
+spec:
+  minReadySeconds: 20
+  strategy: {rollingUpdate: {maxSurge: 50%}}
+  template: {spec: {containers: [{name: worker, image: 'worker:1'}]}}
+---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata: {name: scaler}
+spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: tasks}, maxReplicas: 40}
+";
+    let (code, text, errors) = evenkeel("import - --resource", input);
+    assert_eq!((code, &*errors), (0, ""));
+    let objects = evenkeel_import::documents(&text, "").expect("YAML");
+    let [fleet, scaler] = &objects[..] else {
+        panic!("{text}");
+    };
+    let labels = json!({"team": "shop", "version": "1.10"});
+    let metadata = json!({"name": "tasks", "labels": labels, "annotations": {"owner": "yes"}});
+    assert_eq!(fleet["metadata"], metadata);
+    let spec = json!({"minReadySeconds": 20, "roll": {"maxSurge": "50%", "maxUnavailable": "25%"},
+        "template": {"spec": {"containers": [{"name": "worker", "image": "worker:1"}]}}});
+    assert_eq!(fleet["spec"], spec);
+    let target = json!({"apiVersion": "evenkeel.dev/v1alpha1", "kind": "Fleet", "name": "tasks"});
+    let spec = json!({"scaleTargetRef": target, "maxReplicas": 40});
+    assert_eq!(scaler["spec"], spec);
+    assert_eq!(evenkeel("validate -", &text).0, 0);
+}
+
+#[test]
+fn validate_names_the_mistake_in_a_fleet() {
+    let valid = "
+apiVersion: evenkeel.dev/v1alpha1
+kind: Fleet
+metadata: {name: tasks}
+spec:
+  busyTimeout: 1h30m
+  roll: {maxSurge: 25%}
+  template: {spec: {containers: [{name: worker, image: 'worker:1', command: [work]}]}}
+";
+    let (code, text, errors) = evenkeel("validate -", valid);
+    assert_eq!((code, &*errors), (0, ""));
+    assert!(text.ends_with("valid: Fleet tasks\n"), "{text}");
+    for (right, wrong, message) in [
+        ("command", "comand", "comand"),
+        ("1h30m", "soon", "spec.busyTimeout"),
+        ("25%", "half", "spec.roll.maxSurge"),
+        ("roll", "rol", "spec.rol: unknown field"),
+    ] {
+        let (code, _, errors) = evenkeel("validate -", &valid.replace(right, wrong));
+        assert_eq!(code, 2, "{wrong}");
+        assert!(errors.contains(message), "{errors}");
+    }
+}
+
+#[test]
+fn import_as_a_fleet_needs_a_single_workload() {
     let two = format!("{DEPLOYMENT}---{}", DEPLOYMENT.replace("tasks", "mail"));
     let (code, _, errors) = evenkeel("import - --resource", &two);
     assert_eq!(code, 2);

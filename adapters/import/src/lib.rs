@@ -143,8 +143,17 @@ pub fn import_as_resource(
     set: &[(String, String)],
 ) -> Result<Generated, ImportError> {
     let mut warnings = Vec::new();
-    let generated = resource::convert(generate(text, name, set, &mut warnings)?, name)?;
+    let generated = generate(text, name, set, &mut warnings)?;
+    let generated = resource::convert(generated, &documents(text, name).unwrap_or_default(), name)?;
     Ok(generated.with_input_warnings(warnings))
+}
+
+/// Returns the objects of a Kubernetes manifest.
+///
+/// # Errors
+/// The text is not valid YAML or JSON.
+pub fn documents(text: &str, name: &str) -> Result<Vec<Value>, file::FileError> {
+    manifest::parse(text, name, &mut Vec::new())
 }
 
 /// Like [`import`], but accepts only Spark applications. With `keep_ramp`, the fleet creates

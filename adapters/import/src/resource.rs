@@ -9,11 +9,22 @@ use evenkeel::{
     api::waits::one_line,
     file,
     operator::{GROUP, spec_from_file},
+    template::object,
 };
-use serde_json::Value;
+use serde_json::{Value, json};
 
-/// Converts the fleet file that was generated from the input `name`.
-pub fn convert(generated: Generated, name: &str) -> Result<Generated, ImportError> {
+/// The annotations that describe the original object's own history.
+const OWN_ANNOTATIONS: [&str; 2] = [
+    "kubectl.kubernetes.io/last-applied-configuration",
+    "deployment.kubernetes.io/revision",
+];
+
+/// Converts the fleet file that was generated from the input `name`, whose objects are `documents`.
+pub fn convert(
+    generated: Generated,
+    documents: &[Value],
+    name: &str,
+) -> Result<Generated, ImportError> {
     let fleet = file::from_yaml::<Value>(&generated.text, name);
     let fleet = fleet.map_err(|error| ImportError(error.to_string()))?;
     let groups = fleet["groups"].as_object().map_or(0, serde_json::Map::len);
@@ -22,8 +33,14 @@ pub fn convert(generated: Generated, name: &str) -> Result<Generated, ImportErro
             "{name}: --resource needs a single workload with one pod template, such as a Deployment"
         )));
     }
-    let (spec, omitted) = spec_from_file(&fleet);
+    let (mut spec, mut omitted) = spec_from_file(&fleet);
     let mut unsupported = generated.unsupported;
+    let is_workload = |document: &&Value| object::template_in(document).is_some();
+    let workload = documents.iter().find(is_workload).unwrap_or(&Value::Null);
+    if workload["kind"] == "Deployment" {
+        copy_deployment_fields(&workload["spec"], &mut spec);
+        omitted.retain(|key| key != "config.healthy_after");
+    }
     for key in omitted {
         // Name the field of the input, which the fleet file has in a comment.
         let last = format!("{}: ", key.rsplit('.').next().unwrap_or_default());
@@ -34,7 +51,9 @@ pub fn convert(generated: Generated, name: &str) -> Result<Generated, ImportErro
         unsupported.push((item, "a Fleet has no such setting".to_owned()));
     }
     let mut document = Document::default();
-    document.set(&path("metadata.name"), fleet["fleet"].clone(), "");
+    let mut metadata = portable_metadata(workload);
+    metadata["name"] = fleet["fleet"].clone();
+    document.set(&path("metadata"), metadata, "");
     document.set_if_some(&path("metadata.namespace"), fleet["namespace"].as_str(), "");
     document.set(&path("spec"), spec, "");
     let mut text = format!(
@@ -43,10 +62,80 @@ pub fn convert(generated: Generated, name: &str) -> Result<Generated, ImportErro
         one_line(name),
         document.to_yaml()
     );
+    for scaler in documents.iter().filter(|it| is_scaler_of(it, workload)) {
+        let (kind, name) = (scaler["kind"].as_str(), scaler["metadata"]["name"].as_str());
+        let item = format!("{} {}", kind.unwrap_or_default(), name.unwrap_or_default());
+        unsupported.retain(|(other, _)| *other != item);
+        text += &format!("---\n{}", retarget(scaler, &fleet["fleet"]).to_yaml());
+    }
     append_comments(&mut text, "Not carried over:", &unsupported);
     Ok(Generated {
         text,
         warnings: generated.warnings,
         unsupported,
     })
+}
+
+/// Copies the fields that a Fleet has in the same form, and that a fleet file only approximates.
+fn copy_deployment_fields(deployment: &Value, spec: &mut Value) {
+    if let Some(fields) = spec
+        .as_object_mut()
+        .filter(|_| deployment["replicas"].is_null())
+    {
+        // Each apply would undo the autoscaler's work.
+        fields.remove("replicas");
+    }
+    if deployment["minReadySeconds"].as_u64() > Some(0) {
+        spec["minReadySeconds"] = deployment["minReadySeconds"].clone();
+    }
+    let strategy = &deployment["strategy"];
+    let limit = |name: &str| match &strategy["rollingUpdate"][name] {
+        Value::String(text) if text.ends_with('%') => json!(text),
+        Value::Number(count) if count.is_u64() => json!(count),
+        _ => json!("25%"),
+    };
+    (spec["roll"]["maxSurge"], spec["roll"]["maxUnavailable"]) = match strategy["type"].as_str() {
+        Some("Recreate") => (json!(0), json!("100%")),
+        _ => (limit("maxSurge"), limit("maxUnavailable")),
+    };
+}
+
+/// Returns an object's metadata without the fields that the cluster has added.
+fn portable_metadata(object: &Value) -> Value {
+    let mut metadata = json!({});
+    for key in ["name", "namespace", "labels", "annotations"] {
+        let mut value = object["metadata"][key].clone();
+        if let Some(entries) = value.as_object_mut() {
+            entries.retain(|key, _| !OWN_ANNOTATIONS.contains(&key.as_str()));
+        }
+        if !value.is_null() && value != json!({}) {
+            metadata[key] = value;
+        }
+    }
+    metadata
+}
+
+/// Returns whether `document` is an autoscaler of `workload`. KEDA's default kind is Deployment.
+fn is_scaler_of(document: &Value, workload: &Value) -> bool {
+    let target = &document["spec"]["scaleTargetRef"];
+    let kind = target["kind"].as_str().unwrap_or("Deployment");
+    target.is_object() && target["name"] == workload["metadata"]["name"] && workload["kind"] == kind
+}
+
+/// Returns the autoscaler with the Fleet as its target.
+fn retarget(scaler: &Value, fleet: &Value) -> Document {
+    let mut document = Document::default();
+    for key in ["apiVersion", "kind"] {
+        document.set(&path(key), scaler[key].clone(), "");
+    }
+    document.set(&path("metadata"), portable_metadata(scaler), "");
+    document.set(&path("spec"), scaler["spec"].clone(), "");
+    for (key, value) in [
+        ("apiVersion", json!("evenkeel.dev/v1alpha1")),
+        ("kind", json!("Fleet")),
+        ("name", fleet.clone()),
+    ] {
+        document.set(&path(&format!("spec.scaleTargetRef.{key}")), value, "");
+    }
+    document
 }

@@ -6,10 +6,14 @@ use crate::{
     runtime::runtime,
 };
 use evenkeel::{
+    core::{ExecutorId, Name, input::Phase, observed::PodView},
     kube::{KubeCluster, KubeOptions},
     operator::{FleetClient, FleetClientError},
+    port::LogParams,
     status::FleetStatus,
 };
+use futures::StreamExt;
+use serde::Serialize;
 use std::path::PathBuf;
 use tokio::runtime::Runtime;
 
@@ -55,6 +59,36 @@ impl ResourceArgs {
     }
 }
 
+/// A worker of a Fleet, as its pod shows it.
+#[derive(Serialize)]
+pub struct Worker {
+    pub id: ExecutorId,
+    pub pod: Name,
+    pub age_ms: u64,
+    pub ready: bool,
+    pub restarts: u32,
+    /// The phase of a pod that is not running, and otherwise the label `evenkeel.dev/state`.
+    pub state: String,
+}
+
+impl Worker {
+    fn of(pod: PodView) -> Option<Self> {
+        let state = match pod.phase {
+            _ if pod.deleting.is_some() => "terminating".to_owned(),
+            Phase::Running => pod.worker.recorded.name().to_owned(),
+            phase => format!("{phase:?}").to_lowercase(),
+        };
+        Some(Self {
+            id: pod.labels.executor?.parse().ok()?,
+            pod: pod.name,
+            age_ms: pod.age_ms,
+            ready: pod.ready,
+            restarts: pod.worker.restarts.unwrap_or(0),
+            state,
+        })
+    }
+}
+
 /// A client for one Fleet.
 pub struct Resource {
     client: FleetClient,
@@ -64,6 +98,28 @@ pub struct Resource {
 impl Resource {
     pub fn status(&self) -> Result<FleetStatus, CliError> {
         Ok(self.runtime.block_on(self.client.status())?)
+    }
+
+    /// Returns the workers, ordered by ID.
+    pub fn workers(&self) -> Result<Vec<Worker>, CliError> {
+        let pods = self.runtime.block_on(self.client.pods())?;
+        let mut workers: Vec<_> = pods.into_iter().filter_map(Worker::of).collect();
+        workers.sort_by_key(|worker| worker.id);
+        Ok(workers)
+    }
+
+    /// Returns a function that returns the next part of a worker's log, or `None` at its end.
+    pub fn log(
+        &self,
+        id: ExecutorId,
+        options: LogParams,
+    ) -> Result<impl FnMut() -> Result<Option<Vec<u8>>, CliError>, CliError> {
+        let log = self.runtime.block_on(self.client.log(id, options));
+        let mut log = log.map_err(|error| format!("worker {id}: {error}"))?;
+        Ok(move || {
+            let part = self.runtime.block_on(log.next()).transpose();
+            part.map_err(|error| CliError(Exit::Unreachable, error.to_string()))
+        })
     }
 
     pub fn replicas(&self) -> Result<u64, CliError> {

@@ -105,6 +105,9 @@ Examples:
   # Select an executor by its pod name
   evenkeel logs demo-exec-1-3
 
+  # Print the logs of a worker of the Fleet resource tasks
+  evenkeel logs tasks 1-3 -n shop
+
 Use `evenkeel status --executors` to list executor IDs. The last lines of an
 executor may still be available after its pod is deleted.
 
@@ -192,7 +195,7 @@ pub struct StatusArgs {
     #[command(flatten)]
     pub whom: FleetSelector,
     /// Also list each executor
-    #[arg(short, long, conflicts_with = "ResourceArgs")]
+    #[arg(short, long)]
     pub executors: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
@@ -254,6 +257,9 @@ pub struct LogsArgs {
     /// Number of recent lines to show [default: all retained lines]
     #[arg(long, value_name = "N")]
     pub tail: Option<u64>,
+    /// Selects a Fleet resource.
+    #[command(flatten)]
+    pub resource: ResourceArgs,
 }
 
 /// Arguments of `evenkeel stop`.

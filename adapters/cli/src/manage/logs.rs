@@ -6,6 +6,7 @@ use crate::{
     exit::{CliError, Exit},
     print,
 };
+use evenkeel::port::LogParams;
 use std::io::{self, Write};
 
 /// Prints the executor's log, and follows it if requested.
@@ -15,6 +16,13 @@ pub fn logs(args: &LogsArgs) -> Result<Exit, CliError> {
         .split_argument(args.executor.as_deref(), "the executor")?;
     let (pod_fleet, id) = parse_executor(&executor)?;
     selector.fleet = selector.fleet.or(pod_fleet);
+    if let Some(resource) = args.resource.connect(selector.fleet.as_deref())? {
+        let id = id
+            .parse()
+            .map_err(|_| "a Fleet's worker needs an ID such as 1-3, or a pod name")?;
+        let (follow, tail) = (args.follow, args.tail);
+        return print_log(resource.log(id, LogParams { follow, tail })?);
+    }
     let api = selector.api()?;
     let tail = args.tail.map(|tail| format!("&tail={tail}"));
     let tail = tail.unwrap_or_default();
@@ -35,9 +43,16 @@ pub fn logs(args: &LogsArgs) -> Result<Exit, CliError> {
     if let Some(note) = log.header("evenkeel-note") {
         print::info(&format!("{id}: {note}"));
     }
+    print_log(|| Ok(log.next()?))
+}
+
+/// Prints the parts that `next` returns, until it returns `None`.
+fn print_log<T: AsRef<[u8]>>(
+    mut next: impl FnMut() -> Result<Option<T>, CliError>,
+) -> Result<Exit, CliError> {
     let mut out = io::stdout().lock();
-    while let Some(text) = log.next()? {
-        match out.write_all(&text).and_then(|()| out.flush()) {
+    while let Some(text) = next()? {
+        match out.write_all(text.as_ref()).and_then(|()| out.flush()) {
             Ok(()) => {}
             // The reader closed the pipe, as `head` does.
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => break,

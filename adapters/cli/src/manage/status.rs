@@ -2,7 +2,7 @@
 
 use super::args::{Format, StatusArgs};
 use crate::{
-    client::responses::Executor,
+    client::{resource::Worker, responses::Executor},
     exit::{CliError, Exit},
     messages, print,
 };
@@ -14,9 +14,15 @@ use std::fmt::Write;
 pub fn status(args: &StatusArgs) -> Result<Exit, CliError> {
     if let Some(resource) = args.resource.connect(args.whom.fleet.as_deref())? {
         let fleet = resource.status()?;
+        let (mut json, mut text) = (json!(fleet), format_fleet(&fleet));
+        if args.executors {
+            let workers = resource.workers()?;
+            json["executors"] = json!(workers);
+            let _ = write!(text, "\n{}", format_workers(&workers));
+        }
         return Ok(match args.format {
-            Format::Json => print::line(&json!(fleet).to_string()),
-            Format::Text => print::text(&format_fleet(&fleet)),
+            Format::Json => print::line(&json.to_string()),
+            Format::Text => print::text(&text),
         });
     }
     let api = args.whom.api()?;
@@ -148,13 +154,29 @@ fn format_executors(executors: &[Executor]) -> String {
         if let Some(rule) = &executor.leaves_by {
             let _ = write!(state, ", terminating ({rule})");
         }
-        let age = executor
-            .age_ms
-            .map(|age| messages::span(Span(age.max(1000) / 1000 * 1000)));
-        let age = age.unwrap_or_else(|| "-".to_owned());
+        let age = executor.age_ms.map_or_else(|| "-".to_owned(), format_age);
         [executor.id.clone(), executor.group.clone(), age, state]
     }));
     table(&rows)
+}
+
+fn format_workers(workers: &[Worker]) -> String {
+    let mut rows = vec![["WORKER", "POD", "AGE", "READY", "RESTARTS", "STATE"].map(str::to_owned)];
+    rows.extend(workers.iter().map(|worker| {
+        [
+            worker.id.to_string(),
+            worker.pod.to_string(),
+            format_age(worker.age_ms),
+            worker.ready.to_string(),
+            worker.restarts.to_string(),
+            worker.state.clone(),
+        ]
+    }));
+    table(&rows)
+}
+
+fn format_age(milliseconds: u64) -> String {
+    messages::span(Span(milliseconds.max(1000) / 1000 * 1000))
 }
 
 /// Formats rows as a table, with each column as wide as its widest cell.

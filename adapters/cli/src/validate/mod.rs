@@ -1,4 +1,4 @@
-//! `evenkeel validate`: checks a fleet file without running it.
+//! `evenkeel validate`: checks a fleet file, or the Fleets in a manifest, without running them.
 
 pub mod cluster_check;
 pub mod dry_run;
@@ -10,13 +10,24 @@ use crate::{
     print, stdio,
 };
 use evenkeel::{
+    api::waits::one_line,
     file::{self, ClusterKind, FleetFile},
+    operator,
     process::ProcessCluster,
 };
+use serde_json::Value;
 
 /// Validates the file and prints a one-line summary.
 pub fn validate(args: &ValidateArgs) -> Result<Exit, CliError> {
     let (name, text) = (stdio::input_name(&args.file), stdio::read_text(&args.file)?);
+    let documents = evenkeel_import::documents(&text, &name).unwrap_or_default();
+    let fleets: Vec<_> = documents
+        .iter()
+        .filter(|it| operator::is_fleet(it))
+        .collect();
+    if !fleets.is_empty() {
+        return validate_fleets(&name, &fleets);
+    }
     let (file, keys) = file::parse_with_keys(&text, &name, args.cluster.map(Into::into))?;
     print_warnings(&file);
     warn_unused_flags(&args.kube, false, file.cluster);
@@ -25,6 +36,16 @@ pub fn validate(args: &ValidateArgs) -> Result<Exit, CliError> {
         cluster_check::check_pods(args, file, keys.config.strict_fields);
     }
     Ok(print::line(&summary))
+}
+
+fn validate_fleets(file: &str, fleets: &[&Value]) -> Result<Exit, CliError> {
+    let mut text = String::new();
+    for fleet in fleets {
+        let name = one_line(fleet["metadata"]["name"].as_str().unwrap_or_default());
+        operator::validate(fleet).map_err(|error| format!("{file}: Fleet {name}: {error}"))?;
+        text += &format!("{file}: valid: Fleet {name}\n");
+    }
+    Ok(print::text(&text))
 }
 
 /// Prints the file's warnings, and warns about process groups that cannot start on this machine.
