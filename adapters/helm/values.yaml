@@ -3,20 +3,36 @@
 image: ""
 imagePullSecrets: []
 
+# With 2, a standby takes over within about a second after the leader stops, and within 15 seconds after it is lost.
+replicas: 1
+
 # Whether to run the Fleets of all other namespaces, instead of those in the release's own.
 allNamespaces: false
 
 # Whether to install the Fleet resource, its admission policy and its roles for users. Set it to false in every release but the first.
-# The resource and the policy are kept on uninstall, because deleting the resource would delete all workers.
+# They are kept on uninstall, because other releases need them, and deleting the resource would delete all workers.
 clusterResources: true
 
 # The URL at which workers reach the operator, if not at the chart's Service. Running workers keep the URL that they started with.
 advertise: ""
 
+tls:
+  # A Secret of type kubernetes.io/tls for evenkeel-operator.NAMESPACE.svc. New workers then report over HTTPS, on port 7372.
+  secretName: ""
+  # The Secret's key with the CA, which new workers receive in $EVENKEEL_CA_PEM. Leave it empty if they already trust the CA.
+  caKey: ca.crt
+
+networkPolicy:
+  # Whether only workers may connect to the operator.
+  enabled: false
+  # The peers that may read the metrics, as in a NetworkPolicy's `from`.
+  metricsFrom: []
+
 # Whether to serve Prometheus metrics, without a token, on the pod's port `metrics` (7371). Each series has its Fleet's `namespace`,
 # so scrape them with `honorLabels`.
 metrics: true
 
+# With allNamespaces, the namespaces share the memory limit. 512Mi serves about 1,000 Fleets.
 resources:
   requests: {cpu: 50m, memory: 64Mi}
   limits: {memory: 512Mi}

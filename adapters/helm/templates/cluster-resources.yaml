@@ -10,6 +10,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: evenkeel-view
+  annotations: {helm.sh/resource-policy: keep}
   labels: {rbac.authorization.k8s.io/aggregate-to-view: "true"}
 rules:
 - apiGroups: [evenkeel.dev]
@@ -20,6 +21,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: evenkeel-edit
+  annotations: {helm.sh/resource-policy: keep}
   labels: {rbac.authorization.k8s.io/aggregate-to-edit: "true"}
 rules:
 - apiGroups: [evenkeel.dev]

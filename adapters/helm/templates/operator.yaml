@@ -1,20 +1,17 @@
-# The operator generates the key for the workers' tokens. It is kept on uninstall, because workers outlive the operator.
-apiVersion: v1
-kind: Secret
-metadata:
-  name: evenkeel-operator
-  namespace: {{ .Release.Namespace | quote }}
-  annotations: {helm.sh/resource-policy: keep}
----
+{{- $tls := (.Values.tls).secretName -}}
 apiVersion: v1
 kind: Service
 metadata:
   name: evenkeel-operator
   namespace: {{ .Release.Namespace | quote }}
 spec:
-  selector: {app.kubernetes.io/name: evenkeel, app.kubernetes.io/component: operator}
+  # The leader sets the last label on its own pod.
+  selector: {app.kubernetes.io/name: evenkeel, app.kubernetes.io/component: operator, evenkeel.dev/leader: "true"}
   ports:
   - {name: http, port: 7370, targetPort: http}
+  {{- if $tls }}
+  - {name: https, port: 7372, targetPort: https}
+  {{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -22,9 +19,10 @@ metadata:
   name: evenkeel-operator
   namespace: {{ .Release.Namespace | quote }}
 spec:
-  replicas: 1
-  # Only the leader is ready, so a rolling update would never finish.
-  strategy: {type: Recreate}
+  replicas: {{ get .Values "replicas" | toString | default "1" }}
+  # An old operator ends only after a new one has started, so a bad image does no harm.
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
+  minReadySeconds: 2
   selector:
     matchLabels: {app.kubernetes.io/name: evenkeel, app.kubernetes.io/component: operator}
   template:
@@ -32,6 +30,14 @@ spec:
       labels: {app.kubernetes.io/name: evenkeel, app.kubernetes.io/component: operator}
     spec:
       serviceAccountName: evenkeel-operator
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - weight: 100
+            podAffinityTerm:
+              topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app.kubernetes.io/name: evenkeel, app.kubernetes.io/component: operator}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -42,7 +48,17 @@ spec:
         args:
         - operator
         - --listen=[::]:7370
-        - --advertise={{ .Values.advertise | default (printf "http://evenkeel-operator.%s.svc:7370" .Release.Namespace) }}
+        - --leader-pod=$(POD_NAME)
+        {{- $url := ternary "http://evenkeel-operator.%s.svc:7370" "https://evenkeel-operator.%s.svc:7372" (empty $tls) }}
+        - --advertise={{ .Values.advertise | default (printf $url .Release.Namespace) }}
+        {{- if $tls }}
+        - --tls-listen=[::]:7372
+        - --tls-cert-file=/tls/tls.crt
+        - --tls-key-file=/tls/tls.key
+        {{- with (.Values.tls).caKey }}
+        - --tls-ca-file=/tls/{{ . }}
+        {{- end }}
+        {{- end }}
         {{- if .Values.allNamespaces }}
         - --all-namespaces
         {{- end }}
@@ -54,6 +70,9 @@ spec:
           valueFrom: {fieldRef: {fieldPath: metadata.name}}
         ports:
         - {name: http, containerPort: 7370}
+        {{- if $tls }}
+        - {name: https, containerPort: 7372}
+        {{- end }}
         {{- if .Values.metrics }}
         - {name: metrics, containerPort: 7371}
         {{- end }}
@@ -61,8 +80,9 @@ spec:
           httpGet: {path: /healthz, port: http}
           timeoutSeconds: 5
           failureThreshold: 12
+        # A standby must become ready too. It listens once it has read the Fleets and the token key.
         readinessProbe:
-          httpGet: {path: /readyz, port: http}
+          httpGet: {path: /healthz, port: http}
           periodSeconds: 2
           timeoutSeconds: 5
         resources: {{ toJson .Values.resources }}
@@ -70,6 +90,13 @@ spec:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
           capabilities: {drop: [ALL]}
+      {{- if $tls }}
+        volumeMounts:
+        - {name: tls, mountPath: /tls, readOnly: true}
+      volumes:
+      - name: tls
+        secret: {secretName: {{ $tls | quote }}}
+      {{- end }}
       {{- range $key := list "imagePullSecrets" "nodeSelector" "priorityClassName" "tolerations" }}
       {{- with get $.Values $key }}
       {{ $key }}: {{ toJson . }}

@@ -20,27 +20,29 @@ def example():
 
 
 @contextmanager
-def redis_server(directory):
-    options = ["--bind", HOST, "--protected-mode", "no", "--save", "", "--logfile", "redis.log"]
+def redis_server(directory, port=6379):
+    options = ["--bind", HOST, "--port", str(port), "--dbfilename", f"{port}.rdb", "--protected-mode", "no", "--save", "", "--logfile", "redis.log"]
     with running("redis-server", *options, cwd=directory):
-        until("Redis listens", lambda: f"{HOST}:6379" in sh("ss -ltn"))
+        until("Redis listens", lambda: f"{HOST}:{port}" in sh("ss -ltn"))
         yield
 
 
 class Queue:
-    """A task queue in one Redis database."""
+    """A task queue in one Redis database. The record of its tasks is always in the server on the default port."""
 
-    def __init__(self, database=0):
-        self.url = f"redis://{HOST}/{database}"
+    def __init__(self, database=0, broker_port=6379):
+        self.url, self.broker_url = f"redis://{HOST}/{database}", f"redis://{HOST}:{broker_port}/{database}"
+        self.broker = Redis.from_url(self.broker_url)
         self.redis = Redis.from_url(self.url, decode_responses=True)
-        self.app = Celery(broker=self.url)
+        self.app = Celery(broker=self.broker_url)
         self.submitted = []
 
     def worker_pod(self, grace_seconds, version="1"):
         """Returns the example's pod spec. Instead of an image with Celery, it mounts this machine's Python."""
         modules = [str(CHART.parent / "python/celery-evenkeel"), str(Path(__file__).parent)]
         mounts = sorted({"/usr", "/lib", "/lib64", sys.base_prefix, sys.prefix, *modules})
-        env = {"PATH": f"{sys.prefix}/bin:/bin", "PYTHONPATH": ":".join(modules), "REDIS_URL": self.url, "VERSION": version}
+        env = {"PATH": f"{sys.prefix}/bin:/bin", "PYTHONPATH": ":".join(modules), "VERSION": version}
+        env |= {"REDIS_URL": self.url, "BROKER_URL": self.broker_url}
         pod = example()[0]["spec"]["template"]["spec"]
         pod["containers"][0] |= {
             "image": "busybox:1",
@@ -79,4 +81,4 @@ class Queue:
     def assert_each_task_ran_once(self):
         assert self.counts("started") == self.counts("finished") == Counter(self.submitted)
         # A message that is still queued or unacknowledged would run again later.
-        until("Redis has no messages", lambda: not self.redis.exists("celery", "unacked"))
+        until("Redis has no messages", lambda: not self.broker.exists("celery", "tasks.unacked"))

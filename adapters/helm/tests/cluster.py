@@ -77,14 +77,25 @@ def install_operator(options=""):
     sh(f"helm install evenkeel {RELEASE} {options}")
 
 
+def leader():
+    """Returns the pod of the operator that leads."""
+
+    def labeled():
+        found = get("pods -l evenkeel.dev/leader=true")["items"]
+        return [pod for pod in found if "deletionTimestamp" not in pod["metadata"]]
+
+    until("one operator leads", lambda: len(labeled()) == 1)
+    return labeled()[0]
+
+
 def kill_operator():
-    """Sends SIGKILL to the operator, and waits until the kubelet has noticed."""
-    selector = "pods -l app.kubernetes.io/component=operator"
+    """Sends SIGKILL to the leader, and waits until the kubelet has noticed."""
+    name = leader()["metadata"]["name"]
 
     def container():
-        return get(selector)["items"][0]["status"]["containerStatuses"][0]
+        return get(f"pod {name}")["status"]["containerStatuses"][0]
 
     until("the operator is ready", lambda: container()["ready"])
     before = container()
-    sh(f"kill -9 $(processes {get(selector)['items'][0]['metadata']['name']} operator)")
+    sh(f"kill -9 $(processes {name} operator)")
     until("the operator has exited", lambda: container() != before)

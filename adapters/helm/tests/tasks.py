@@ -9,8 +9,9 @@ import celery_evenkeel
 from celery import Celery, signals
 from redis import Redis
 
-app = Celery("tasks", broker=os.environ["REDIS_URL"])
+app = Celery("tasks", broker=os.environ["BROKER_URL"])
 app.conf.update(task_acks_late=True, worker_prefetch_multiplier=1)
+app.conf.broker_transport_options = {"unacked_key": "tasks.unacked", "unacked_index_key": "tasks.unacked_index"}
 celery_evenkeel.install(app)
 redis = Redis.from_url(os.environ["REDIS_URL"])
 

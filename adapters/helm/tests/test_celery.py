@@ -49,29 +49,32 @@ def test_hpa_scale_in_rollout_and_killed_operator_lose_no_task(queue, tmp_path):
         apply(workers, external_metrics.autoscaler(workers, max_replicas=5, stabilization_seconds=0))
         queue.start("a", "b", "c")
 
-        # Scale-in. The HPA divides by `status.replicas`, which stays above the target while the workers are busy.
+        # Scale-in. Two workers are told to stop, and no longer count in `status.replicas`, by which the HPA divides.
         metric.value = 1
         until("the HPA scales in", lambda: replicas() == 1)
         generation, reads = get("fleet tasks")["metadata"]["generation"], metric.reads
         until("the HPA has decided twice more", lambda: metric.reads >= reads + 3)
         after = get("fleet tasks")
-        assert (after["metadata"]["generation"], after["status"]["replicas"]) == (generation, 3)
-        queue.finish("b")
-        old = {queue.pod_of("a"), queue.pod_of("c")}
-        until("only the idle worker is gone", lambda: set(pods("tasks")) == old)
+        assert (after["metadata"]["generation"], after["status"]["replicas"]) == (generation, 1)
+        assert len(pods("tasks")) == 3
+        draining = {pod["metadata"]["name"] for pod in get("pods -l evenkeel.dev/state=draining")["items"]}
+        first, second, kept = sorted("abc", key=lambda task: queue.pod_of(task) not in draining)
+        queue.finish(first)
+        old = {queue.pod_of(second), queue.pod_of(kept)}
+        until("only the worker that has finished is gone", lambda: set(pods("tasks")) == old)
 
         # A rollout under constant load. The operator is killed while a chosen worker still has its task.
         metric.value = 3
-        keep_busy_until("the HPA scales out", lambda: len(pods("tasks")) == 3 and len(queue.counts("finished")) > 3)
-        (short_lived,) = set(pods("tasks")) - old
+        keep_busy_until("the HPA scales out", lambda: len(pods("tasks")) == 4 and len(queue.counts("finished")) > 3)
+        short_lived = set(pods("tasks")) - old
         apply(fleet("tasks", queue.worker_pod(grace_seconds=1, version="2")))
-        keep_busy_until("a worker is chosen", lambda: any("chosen for removal" in sh(f"kubectl logs {pod}") for pod in old))
+        keep_busy_until("a worker is chosen", lambda: "chosen for removal" in sh(f"kubectl logs {queue.pod_of(kept)}"))
         kill_operator()
-        queue.finish("a")
-        keep_busy_until("the next operator removes that worker", lambda: queue.pod_of("a") not in pods("tasks"))
-        assert queue.pod_of("c") in pods("tasks")
-        queue.finish("c")
-        keep_busy_until("the rollout is complete", lambda: not (old | {short_lived}) & set(pods("tasks")))
+        queue.finish(kept)
+        keep_busy_until("the next operator removes that worker", lambda: queue.pod_of(kept) not in pods("tasks"))
+        assert queue.pod_of(second) in pods("tasks")
+        queue.finish(second)
+        keep_busy_until("the rollout is complete", lambda: not (old | short_lived) & set(pods("tasks")))
 
         # Scale-in while short tasks are still queued.
         metric.value = 1

@@ -1,8 +1,8 @@
-"""Tests the chart's installation, upgrade and permissions, and the probe."""
+"""Tests the chart's installation, upgrade, standby, TLS and permissions, and the probe."""
 
 import json
 
-from cluster import RELEASE, apply, busybox, fleet, get, kill_operator, pods, sh, until, wait_for
+from cluster import RELEASE, apply, busybox, fleet, get, kill_operator, leader, pods, sh, until, wait_for
 
 SERVER = "mkdir /tmp/www; echo idle >/tmp/www/state; exec httpd -f -p 8080 -h /tmp/www"
 REPORTER = """while sleep 2; do
@@ -41,7 +41,7 @@ def test_helm_waits_for_a_ready_fleet_and_fails_for_a_stalled_one(tmp_path):
     wait_for("Reporting", "app")
     old = pods("app")
 
-    template.write_text(json.dumps(fleet("app", busybox(REPORTER), replicas=2, busyTimeout="soon")))
+    template.write_text(json.dumps(fleet("app", busybox(REPORTER), replicas=2, roll={"every": "0s"})))
     assert "Fleet/default/app" in sh(f"! helm upgrade app {tmp_path} --wait --timeout 20s 2>&1")
     wait_for("Stalled", "app")
     assert pods("app") == old
@@ -92,7 +92,7 @@ def test_annotating_the_template_restarts_the_workers():
 def test_metrics_name_the_fleet_and_its_namespace():
     apply(fleet("measured", busybox(REPORTER)))
     wait_for("Ready", "measured")
-    pod = get("pods -l app.kubernetes.io/component=operator")["items"][0]
+    pod = leader()
     (port,) = [port["containerPort"] for port in pod["spec"]["containers"][0]["ports"] if port["name"] == "metrics"]
     lines = sh(f"busybox wget -qO- http://{pod['status']['podIP']}:{port}/metrics").splitlines()
     assert any('fleet="measured"' in line and 'namespace="default"' in line for line in lines)
@@ -122,7 +122,7 @@ def test_operator_has_no_other_permissions():
         "list fleets -A",
         "create pods --subresource=exec",
         "list secrets",
-        "create secrets",
+        "create secrets -n kube-system",
         "get secret/other",
         "patch fleets",
         "create roles",
@@ -138,11 +138,57 @@ def test_upgrade_and_reinstall_keep_workers_and_their_tokens():
     before, kept = pods("kept"), ("kept", "default")
     sh(f"helm upgrade evenkeel {RELEASE} --set resources.requests.cpu=60m")
     until("the upgraded operator accepts the token", lambda: report_status(kept, kept) == 200)
+    sh(f"helm upgrade evenkeel {RELEASE} --force-replace --server-side=false")
+    until("the replaced operator accepts the token", lambda: report_status(kept, kept) == 200)
     sh("helm uninstall evenkeel --wait --timeout 5m")
-    assert sh("kubectl get deployments,roles,serviceaccounts,clusterroles -o name").count("evenkeel") == 0
+    assert sh("kubectl get deployments,roles,serviceaccounts -o name").count("evenkeel") == 0
+    # Other releases still need the roles of the Fleets' users.
+    assert get("clusterrole evenkeel-edit")
     sh(f"helm install evenkeel {RELEASE}")
     until("the reinstalled operator accepts the token", lambda: report_status(kept, kept) == 200)
     assert pods("kept") == before
+
+
+def test_standby_takes_over_and_a_bad_image_changes_nothing():
+    sh(f"helm upgrade evenkeel {RELEASE} --set replicas=2")
+    apply(fleet("served", busybox(REPORTER)))
+    wait_for("Reporting", "served")
+    served, before = ("served", "default"), pods("served")
+    for _ in range(2):
+        first = leader()["metadata"]["name"]
+        sh(f"kubectl delete pod {first}")
+        until("another operator replies", lambda: report_status(served, served) == 200, timeout=30)
+    sh("kubectl rollout status deployment/evenkeel-operator")
+    first = leader()["metadata"]["name"]
+    sh(f"! helm upgrade evenkeel {RELEASE} --set replicas=2,image=registry.example/missing:1 --timeout 15s")
+    assert [report_status(served, served) for _ in range(5)] == [200] * 5
+    assert (leader()["metadata"]["name"], pods("served")) == (first, before)
+    sh(f"helm upgrade evenkeel {RELEASE} --set replicas=1")
+
+
+def test_new_workers_report_over_tls_and_old_ones_as_before(tmp_path):
+    apply(fleet("plain", busybox(REPORTER)))
+    wait_for("Reporting", "plain")
+    host = "evenkeel-operator.default.svc"
+    sh(f"""cd {tmp_path}
+        openssl req -x509 -newkey rsa:2048 -nodes -keyout tls.key -out tls.crt -subj /CN={host} -addext subjectAltName=DNS:{host}
+        kubectl create secret generic operator-tls --from-file=tls.key --from-file=tls.crt --from-file=ca.crt=tls.crt""")
+    sh(f"helm upgrade evenkeel {RELEASE} --set tls.secretName=operator-tls,networkPolicy.enabled=true")
+    until("the old worker's report is accepted", lambda: report_status(("plain", "default"), ("plain", "default")) == 200)
+    apply(fleet("secure", busybox("sleep 3600")))
+    wait_for("Ready", "secure")
+    url, token = variable("EVENKEEL_URL", "secure"), variable("EVENKEEL_EXECUTOR_TOKEN", "secure")
+    assert url.startswith(f"https://{host}:7372/")
+    (tmp_path / "ca.crt").write_text(sh(f"kubectl exec {pods('secure')[0]} -- sh -c 'echo \"$EVENKEEL_CA_PEM\"'"))
+    address = leader()["status"]["podIP"]
+    work = f"{url}/v1/executors/{variable('EVENKEEL_EXECUTOR_ID', 'secure')}/work?state=idle"
+    sh(f"curl -fsS --noproxy '*' --cacert {tmp_path}/ca.crt --resolve {host}:7372:{address} -X POST -H 'Authorization: Bearer {token}' '{work}'")
+    wait_for("Reporting", "secure")
+    # The node enforces no network policies, so this checks only that the policy selects the workers.
+    (peer,) = get("networkpolicy evenkeel-operator")["spec"]["ingress"][0]["from"]
+    (label,) = [term["key"] for term in peer["podSelector"]["matchExpressions"]]
+    assert label in get(f"pod {pods('secure')[0]}")["metadata"]["labels"]
+    sh(f"kubectl delete fleets --all; helm upgrade evenkeel {RELEASE} --set networkPolicy.enabled=false")
 
 
 def test_second_release_runs_under_restricted_pod_security():

@@ -1,0 +1,41 @@
+nameReference:
+- kind: ConfigMap
+  version: v1
+  fieldSpecs:
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/containers/env/valueFrom/configMapKeyRef/name}
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/containers/envFrom/configMapRef/name}
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/initContainers/env/valueFrom/configMapKeyRef/name}
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/initContainers/envFrom/configMapRef/name}
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/volumes/configMap/name}
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/volumes/projected/sources/configMap/name}
+- kind: Secret
+  version: v1
+  fieldSpecs:
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/containers/env/valueFrom/secretKeyRef/name}
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/containers/envFrom/secretRef/name}
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/initContainers/env/valueFrom/secretKeyRef/name}
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/initContainers/envFrom/secretRef/name}
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/volumes/secret/secretName}
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/volumes/projected/sources/secret/name}
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/imagePullSecrets/name}
+- kind: ServiceAccount
+  version: v1
+  fieldSpecs:
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/serviceAccountName}
+- kind: PersistentVolumeClaim
+  version: v1
+  fieldSpecs:
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/volumes/persistentVolumeClaim/claimName}
+- group: evenkeel.dev
+  kind: Fleet
+  fieldSpecs:
+  - {kind: HorizontalPodAutoscaler, path: spec/scaleTargetRef/name}
+  - {kind: ScaledObject, path: spec/scaleTargetRef/name}
+commonLabels:
+- {group: evenkeel.dev, kind: Fleet, path: spec/template/metadata/labels, create: true}
+templateLabels:
+- {group: evenkeel.dev, kind: Fleet, path: spec/template/metadata/labels, create: true}
+commonAnnotations:
+- {group: evenkeel.dev, kind: Fleet, path: spec/template/metadata/annotations, create: true}
+replicas:
+- {group: evenkeel.dev, kind: Fleet, path: spec/replicas, create: true}
