@@ -3,4 +3,4 @@
 source .ci/lib/common.sh
 
 cargo build --locked --profile dist
-EVENKEEL_BIN=$PWD/target/dist/evenkeel cargo test --locked --workspace --test operator -- --ignored --nocapture
+EVENKEEL_BIN=$PWD/target/dist/evenkeel cargo test --locked --workspace --test operator -- --ignored --nocapture many_fleets

@@ -22,3 +22,9 @@ check_release d1c0085
 targets+=(--test conformance --test lives --example engine_test --example fake_cluster)
 paths=(adapters/{tests,examples} core/tests examples/wordcount sim/examples tests/conformance/{src,tests})
 check_release 93575a1c
+
+# The operator adopts the pods that the released one has created.
+git -C "$copy" checkout -q --force 93575a1c
+(cd "$copy" && cargo build --locked --package evenkeel-cli)
+.ci/run assets
+EVENKEEL_RELEASED_BIN=$copy/target/debug/evenkeel cargo test --locked -p evenkeel-tests --test operator -- --ignored upgrade

@@ -1,22 +1,24 @@
-//! Measures one operator with many Fleets of 10 pods: its memory, its request rate when converged, and
-//! how long one Fleet takes to scale up while another's pods are rejected and a third's worker floods
-//! the operator with reports. No scheduler or controller runs, because each template names its node.
+//! Measures one operator with many Fleets of 10 workers, each of which reports every 5 seconds: its
+//! memory, the latency of reports, its request rate while no state changes, and how long one Fleet
+//! takes to scale up while another's pods are rejected and a third's worker floods the operator with
+//! reports. No scheduler or controller runs, because each template names its node.
 
-use crate::kit::{Cluster, OPERATOR_USER, condition, fleet, fleets, items};
+use crate::kit::{Cluster, OPERATOR_USER, Worker, condition, fleet, fleets, items};
 use evenkeel_tests::{control_plane::ControlPlane, usage::Usage};
-use futures::future::join_all;
+use futures::{StreamExt, future::join_all, stream};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 use std::{
-    cell::Cell,
+    cell::{Cell, RefCell},
     env, fs,
     time::{Duration, Instant},
 };
-use tokio::time::sleep;
+use tokio::time::{sleep, sleep_until};
 
 const PODS_PER_FLEET: usize = 10;
 const FLEETS_PER_NODE: usize = 100;
 const FLOOD_CONNECTIONS: usize = 32;
+const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 const ROUNDS: usize = 7;
 
 fn setting(name: &str, default: u32) -> u32 {
@@ -56,11 +58,66 @@ async fn many_fleets() {
     cluster.start_operator();
 
     start_fleets(&cluster, count).await;
-    let rate = measure_request_rate(&cluster, window).await;
+    let workers = register_workers(&cluster).await;
+    assert_eq!(workers.len(), count * PODS_PER_FLEET);
+    let latencies = RefCell::new(Vec::new());
+    let measure = async {
+        // The statuses and the labels first catch up with the reports.
+        sleep(Duration::from_secs(60)).await;
+        latencies.take();
+        measure_request_rate(&cluster, window).await
+    };
+    let rate = tokio::select! {
+        rate = measure => rate,
+        () = keep_reporting(&cluster, &workers, &latencies) => unreachable!("workers keep reporting"),
+    };
+    let mut latencies = latencies.take();
+    latencies.sort_unstable();
+    let [median, p99] = [50, 99].map(|percent| latencies[latencies.len() * percent / 100]);
+    println!(
+        "{} reports: median {median:.1?}, 99% within {p99:.1?}",
+        latencies.len()
+    );
     measure_isolation(&cluster).await;
     let mib = usage(&cluster).peak >> 20;
     println!("peak memory: {mib} MiB");
-    assert!(rate < 10.0 && mib < 300);
+    assert!(rate < 10.0 && mib < 300 && p99 < Duration::from_millis(100));
+}
+
+/// Sends each worker's first report, which labels its pod, and returns the workers.
+async fn register_workers(cluster: &Cluster) -> Vec<Worker> {
+    let workers = cluster.workers("many").await;
+    let register = async |worker| {
+        let is_registered = async || cluster.report(worker, "idle").await == "continue";
+        cluster.until("it is registered", is_registered).await;
+    };
+    stream::iter(&workers)
+        .for_each_concurrent(16, register)
+        .await;
+    workers
+}
+
+/// Reports for each worker at evenly spread times, and records the time from when a report was due
+/// until its reply. Every other worker is busy. A report that is not answered counts as an interval.
+async fn keep_reporting(cluster: &Cluster, workers: &[Worker], latencies: &RefCell<Vec<Duration>>) {
+    let began = tokio::time::Instant::now();
+    let spacing = REPORT_INTERVAL / u32::try_from(workers.len()).expect("a count");
+    let due = stream::iter((0..).zip(workers.iter().cycle())).then(async |(number, worker)| {
+        sleep_until(began + spacing * number).await;
+        (number, worker)
+    });
+    let report = async |(number, worker): (u32, &Worker)| {
+        let reply = cluster
+            .report(worker, ["busy", "idle"][number as usize % 2])
+            .await;
+        let latency = (began + spacing * number).elapsed();
+        latencies.borrow_mut().push(if reply == "continue" {
+            latency
+        } else {
+            REPORT_INTERVAL
+        });
+    };
+    due.for_each_concurrent(None, report).await;
 }
 
 async fn start_fleets(cluster: &Cluster, count: usize) {

@@ -1,9 +1,11 @@
 //! A control plane with the Fleet resource, and an operator that has only the chart's permissions.
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use evenkeel_tests::{
     control_plane::{Admin, Builder, ControlPlane, workspace},
     end_to_end::{Child, Command, binary},
 };
+use futures::{StreamExt, future::ready, stream};
 use serde_json::{Value, json};
 use std::{
     net::TcpListener,
@@ -101,11 +103,10 @@ impl Cluster {
             "evenkeel crd | kubectl apply -f -
             kubectl apply -f adapters/helm/files/admission-policy.yaml
             kubectl create clusterrolebinding fleet --clusterrole=fleet --user={OPERATOR_USER}
-            kubectl -n system create rolebinding secret --role=secret --user={OPERATOR_USER}
-            kubectl -n system create secret generic evenkeel-operator"
+            kubectl -n system create rolebinding secret --role=secret --user={OPERATOR_USER}"
         ));
         let user = format!("kubectl --as={OPERATOR_USER} -n system");
-        let check = format!("{user} get fleets && {user} get secret evenkeel-operator");
+        let check = format!("{user} get fleets && {user} auth can-i get secret/evenkeel-operator");
         cluster.until_ok(&check).await;
         cluster
     }
@@ -145,6 +146,11 @@ impl Cluster {
     }
 
     pub fn start_operator(&mut self) {
+        self.start_operator_with(None, &[]);
+    }
+
+    /// Starts the operator, as another `program` if one is given, and with more `flags`.
+    pub fn start_operator_with(&mut self, program: Option<&str>, flags: &[String]) {
         // Choose the ports as late as possible, so that no other program takes them first.
         if self.port == 0 {
             let listeners =
@@ -153,8 +159,10 @@ impl Cluster {
                 listeners.map(|it| it.local_addr().expect("an address").port());
         }
         let address = format!("127.0.0.1:{}", self.port);
-        let command = Command::new()
+        let command = program
+            .map_or_else(Command::new, Command::with_program)
             .args(["operator", "--namespace=system", "--all-namespaces"])
+            .args(flags)
             .arg(format!("--listen={address}"))
             .arg(format!("--metrics-listen=127.0.0.1:{}", self.metrics_port))
             .arg(format!("--advertise=http://{address}"))
@@ -183,32 +191,53 @@ impl Cluster {
         let running = items(&pods["items"]).iter().filter(|pod| {
             pod["status"]["phase"] == "Running" && pod["metadata"]["deletionTimestamp"].is_null()
         });
-        let worker = |pod: &Value| {
-            let container = &pod["spec"]["containers"][0];
-            let variable = |name: &str| {
-                let found = items(&container["env"])
-                    .iter()
-                    .find(|it| it["name"] == name);
-                text(&found.expect(name)["value"])
-            };
-            let origin = format!("http://127.0.0.1:{}", self.port);
-            let url = variable("EVENKEEL_URL");
-            let prefix = url.strip_prefix(&origin).expect("the advertised URL");
-            let id = variable("EVENKEEL_EXECUTOR_ID");
-            Worker {
-                name: text(&pod["metadata"]["name"]),
-                image: text(&container["image"]),
-                path: format!("{prefix}/v1/executors/{id}/work"),
-                token: variable("EVENKEEL_EXECUTOR_TOKEN"),
+        let workers = stream::iter(running).map(|pod| self.worker(pod));
+        workers.buffered(16).filter_map(ready).collect().await
+    }
+
+    /// Returns the worker in a Fleet's pod, or `None` if the Secret with its token does not exist.
+    pub async fn worker(&self, pod: &Value) -> Option<Worker> {
+        let container = &pod["spec"]["containers"][0];
+        let variable = |name: &str| {
+            let mut variables = items(&container["env"]).iter();
+            variables.find(|it| it["name"] == name).expect(name)
+        };
+        let token = variable("EVENKEEL_EXECUTOR_TOKEN");
+        let token = match token["valueFrom"]["secretKeyRef"]["name"].as_str() {
+            None => text(&token["value"]),
+            Some(name) => {
+                let namespace = text(&pod["metadata"]["namespace"]);
+                let path = format!("/api/v1/namespaces/{namespace}/secrets/{name}");
+                let secret = self.admin.get(&path).await.ok()?;
+                String::from_utf8(
+                    BASE64_STANDARD
+                        .decode(text(&secret["data"]["token"]))
+                        .ok()?,
+                )
+                .ok()?
             }
         };
-        running.map(worker).collect()
+        let origin = format!("http://127.0.0.1:{}", self.port);
+        let url = text(&variable("EVENKEEL_URL")["value"]);
+        let prefix = url.strip_prefix(&origin).expect("the advertised URL");
+        let id = text(&variable("EVENKEEL_EXECUTOR_ID")["value"]);
+        Some(Worker {
+            name: text(&pod["metadata"]["name"]),
+            image: text(&container["image"]),
+            path: format!("{prefix}/v1/executors/{id}/work"),
+            token,
+        })
     }
 
     /// Sends a POST request to the operator. Returns the status and the body, or 0 without a response.
     pub async fn post(&self, path: &str, token: &str) -> (u16, String) {
         let request = format!("POST {path} HTTP/1.0\r\nAuthorization: Bearer {token}\r\n\r\n");
         exchange(self.port, &request).await.unwrap_or_default()
+    }
+
+    pub async fn is_ready(&self) -> bool {
+        let response = exchange(self.port, "GET /readyz HTTP/1.0\r\n\r\n").await;
+        response.is_some_and(|(status, _)| status == 200)
     }
 
     pub async fn metrics(&self) -> String {

@@ -1,11 +1,14 @@
 //! The operator on a real control plane with KWOK nodes, used through kubectl. No program runs in
 //! the pods, so the test sends their reports.
 //!
-//! `cargo test -p evenkeel-tests --test operator`. With `-- --ignored --nocapture`, it runs the
+//! `cargo test -p evenkeel-tests --test operator`. With `-- --ignored --nocapture many_fleets`, it runs the
 //! benchmark instead; `FLEETS` sets its size.
 
 mod benchmark;
+mod differential;
+mod hardening;
 mod kit;
+mod upgrade;
 
 use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
 use futures::future::join_all;
@@ -82,7 +85,7 @@ async fn apply_and_inspect(cluster: &mut Cluster) {
     // This Fleet exceeds the recursion limit of JSON decoders, and must not affect the others.
     let mut nested = fleet("nested", 1);
     let value = (0..200).fold(json!(1), |inner, _| json!({"a": inner}));
-    nested["spec"]["template"]["spec"]["overhead"] = value;
+    nested["spec"]["template"]["spec"]["overhead"]["cpu"] = value;
     cluster.sh(&apply("shop", &nested));
     cluster.sh(&apply("other", &fleet("tasks", 2)));
     cluster.start_operator();
@@ -188,7 +191,7 @@ async fn scale_in_around_busy_workers(cluster: &Cluster) -> Vec<Worker> {
     let busy = vec![workers[0].clone(), workers[3].clone()];
     let both_busy = |_: &[Worker], fleet: &Value| fleet["status"]["busyReplicas"] == 2;
     cluster.work_until("two are busy", &busy, both_busy).await;
-    cluster.sh("kubectl -n shop scale fleet/tasks --replicas=0");
+    cluster.sh("kubectl -n shop scale fleet/tasks --replicas=2");
     cluster
         .work_until("the idle ones are gone", &busy, is_ready_with(2))
         .await
@@ -200,21 +203,26 @@ async fn survive_invalid_edit_and_kill(cluster: &mut Cluster, busy: &[Worker]) {
     cluster.work_until("it is stalled", busy, is_stalled).await;
     let field = "spec.template.spec.containers[0].name";
     assert_has(&cluster.sh("evenkeel explain tasks -n shop"), field);
-    let scaled = cluster.sh("evenkeel scale tasks workers=0 -n shop 2>&1");
+    let scaled = cluster.sh("evenkeel scale tasks workers=2 -n shop 2>&1");
     assert_has(&scaled, "spec is invalid");
     let event = "kubectl -n shop describe fleet tasks | grep 'Warning *InvalidSpec'";
     cluster.until_ok(event).await;
 
     cluster.take_operator().kill().await;
-    // The next operator has never seen a valid spec.
+    // The next operator knows the last valid spec only from the status.
     cluster.sh(&patch(json!({"startTimeout": "5m"})));
     cluster.start_operator();
     cluster
         .work_until("it is still stalled", busy, is_stalled)
         .await;
-    assert_eq!(cluster.tasks("shop").await["status"]["replicas"], 2);
+    for replicas in [3, 2] {
+        cluster.sh(&patch(json!({"replicas": replicas})));
+        let is_scaled = |workers: &[Worker], fleet: &Value| {
+            workers.len() == replicas && fleet["status"]["busyReplicas"] == 2
+        };
+        cluster.work_until("it still scales", busy, is_scaled).await;
+    }
     cluster.sh(&patch(with_container("worker", "worker:1")));
-    // They stay ready, although they have not reported to this operator.
     let is_adopted = async || {
         let fleet = cluster.tasks("shop").await;
         condition(&fleet, "Ready").is_some() && fleet["status"]["readyReplicas"] == 2
@@ -228,8 +236,8 @@ async fn survive_invalid_edit_and_kill(cluster: &mut Cluster, busy: &[Worker]) {
 }
 
 async fn roll_out_around_busy_worker(cluster: &Cluster, busy: &[Worker]) {
-    let scaled = cluster.sh("evenkeel scale fleet/tasks +3 -n shop");
-    assert_has(&scaled, "scaled to 3 executors (was 0)");
+    let scaled = cluster.sh("evenkeel scale fleet/tasks +1 -n shop");
+    assert_has(&scaled, "scaled to 3 executors (was 2)");
     cluster
         .work_until("there are three", busy, |workers, fleet| {
             is_ready_with(3)(workers, fleet) && fleet["status"]["busyReplicas"] == 1

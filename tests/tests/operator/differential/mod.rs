@@ -1,0 +1,187 @@
+//! Applies the same seeded steps to a Deployment and to a Fleet, and checks that the Fleet is never
+//! worse. A second Fleet has busy workers, whose tasks must not be interrupted.
+//!
+//! Pods start in waves, between which both controllers come to rest, so that the comparison does not
+//! depend on their speed. `DIFFERENTIAL_SEEDS=100..200` selects other seeds than the fixed ones.
+
+mod nodes;
+mod sequence;
+mod trial;
+
+use crate::kit::{Cluster, items};
+use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
+use futures::future::join_all;
+use serde_json::Value;
+use std::{
+    env,
+    time::{Duration, Instant},
+};
+use tokio::time::sleep;
+use trial::Trial;
+
+/// The number of random steps in a sequence.
+const LENGTH: usize = 8;
+/// The steps during which the operator is down, after it was killed.
+const OPERATOR_OUTAGES: [usize; 2] = [3, 7];
+/// The number of sequences that run side by side.
+const BATCH: usize = 20;
+/// The controllers are at rest once no pod has changed for this long.
+const QUIET: Duration = Duration::from_millis(400);
+/// A difference counts once it has lasted this long. That includes the 30 s for which the operator
+/// may doubt that a restarted worker has no task.
+const PATIENCE: Duration = Duration::from_secs(45);
+
+#[tokio::test(flavor = "multi_thread")]
+async fn fleet_is_never_worse_than_a_deployment() {
+    if should_skip_without_kubectl("fleet_is_never_worse_than_a_deployment") {
+        return;
+    }
+    let seeds = env::var("DIFFERENTIAL_SEEDS").unwrap_or_else(|_| "0..6".to_owned());
+    let (first, end) = seeds.split_once("..").expect("a range such as 100..200");
+    let seeds: Vec<u64> = (first.parse().expect("a seed")..end.parse().expect("a seed")).collect();
+    let mut failures = Vec::new();
+    for batch in seeds.chunks(BATCH) {
+        failures.extend(run(batch).await);
+    }
+    let summary = format!("{} of {} sequences failed", failures.len(), seeds.len());
+    assert!(
+        failures.is_empty(),
+        "{}\n\n{summary}",
+        failures.join("\n\n")
+    );
+}
+
+/// Runs the sequences of these seeds in lockstep, and describes those that fail.
+async fn run(seeds: &[u64]) -> Vec<String> {
+    let mut cluster = Cluster::start(ControlPlane::builder(), &[]).await;
+    let flags = [
+        "--controllers=deployment,replicaset",
+        "--kube-api-qps=1000",
+        "--kube-api-burst=1000",
+    ];
+    cluster.plane.start_controller_manager(&flags);
+    cluster.start_operator();
+    let trials = join_all(
+        seeds
+            .iter()
+            .map(|seed| Trial::start(&cluster, *seed, LENGTH)),
+    )
+    .await;
+    let mut batch = Batch {
+        cluster,
+        trials,
+        failures: Vec::new(),
+    };
+    let has_pods = |trial: &Trial| trial.sides.iter().all(|side| !side.pods.is_empty());
+    batch
+        .settle(|trial, _| (!has_pods(trial)).then(|| "no pods".to_owned()))
+        .await;
+    for step in 0..LENGTH + 3 {
+        let is_outage = OPERATOR_OUTAGES.contains(&step);
+        if is_outage {
+            batch.cluster.take_operator().kill().await;
+        }
+        join_all(
+            batch
+                .trials
+                .iter_mut()
+                .map(|trial| trial.apply(&batch.cluster, step)),
+        )
+        .await;
+        if is_outage {
+            batch.cluster.start_operator();
+        }
+        batch.settle(check_all).await;
+        while batch.wave().await {
+            batch.settle(|trial, _| trial.compare_pods()).await;
+        }
+        batch.settle(check_all).await;
+    }
+    // A worker may have been told to stop only after the last wave.
+    batch.settle(|_, _| None).await;
+    while batch.wave().await {
+        batch.settle(|_, _| None).await;
+    }
+    batch.settle(|trial, _| trial.check_end()).await;
+    let tasks: usize = batch
+        .trials
+        .iter()
+        .map(|trial| trial.sides[2].finished_tasks)
+        .sum();
+    println!(
+        "seeds {seeds:?}: {} failures, {tasks} finished tasks",
+        batch.failures.len()
+    );
+    assert!(
+        tasks > 0 || batch.trials.is_empty(),
+        "no worker was ever busy"
+    );
+    batch.failures
+}
+
+/// The Deployments and the Fleets of all namespaces.
+type Workloads = [Value; 2];
+
+fn check_all(trial: &Trial, [deployments, fleets]: &Workloads) -> Option<String> {
+    let (deployments, fleets) = (items(&deployments["items"]), items(&fleets["items"]));
+    trial
+        .compare_pods()
+        .or_else(|| trial.compare_status(deployments, fleets))
+}
+
+struct Batch {
+    cluster: Cluster,
+    /// The trials that have not failed.
+    trials: Vec<Trial>,
+    failures: Vec<String>,
+}
+
+impl Batch {
+    async fn list(&self, path: &str) -> Value {
+        self.cluster.admin.get(path).await.expect("a list")
+    }
+
+    async fn wave(&mut self) -> bool {
+        let waves = self
+            .trials
+            .iter_mut()
+            .map(|trial| trial.wave(&self.cluster));
+        join_all(waves).await.contains(&true)
+    }
+
+    /// Waits until the controllers are at rest and `check` finds no problem. Ends the trials whose
+    /// problem lasts.
+    async fn settle(&mut self, check: impl Fn(&Trial, &Workloads) -> Option<String>) {
+        let (began, mut changed_at) = (Instant::now(), Instant::now());
+        loop {
+            let (listed_at, pods) = (Instant::now(), self.list("/api/v1/pods").await);
+            let sides = self.trials.iter_mut().flat_map(|trial| &mut trial.sides);
+            let syncs = sides.map(|side| side.sync(&self.cluster, items(&pods["items"])));
+            let is_late = began.elapsed() > PATIENCE;
+            if join_all(syncs).await.contains(&true) && !is_late {
+                changed_at = Instant::now();
+            } else if is_late || listed_at > changed_at + QUIET {
+                let workloads = [
+                    self.list("/apis/apps/v1/deployments").await,
+                    self.list("/apis/evenkeel.dev/v1alpha1/fleets").await,
+                ];
+                if is_late {
+                    self.trials.retain(|trial| {
+                        let problem = check(trial, &workloads);
+                        self.failures
+                            .extend(problem.as_ref().map(|it| trial.describe_failure(it)));
+                        problem.is_none()
+                    });
+                }
+                if self
+                    .trials
+                    .iter()
+                    .all(|trial| check(trial, &workloads).is_none())
+                {
+                    return;
+                }
+            }
+            sleep(QUIET / 2).await;
+        }
+    }
+}

@@ -1,0 +1,323 @@
+//! Plays the scheduler, the kubelets and the workers for the pods of one namespace. It treats the pods
+//! of a Deployment and of a Fleet alike, and starts them only when it is told to.
+
+use super::sequence::{Quality, Step};
+use crate::kit::{Cluster, Worker, items, text};
+use fastrand::Rng;
+use serde_json::{Value, json};
+use std::{cmp::Reverse, collections::BTreeMap};
+
+/// Returns the image of a template's worker, which encodes its version and its quality.
+pub fn image(version: usize, quality: Quality) -> String {
+    format!("worker:{version}-{}", quality as usize)
+}
+
+#[derive(Debug, Default)]
+#[allow(clippy::struct_excessive_bools, reason = "the faults are independent")]
+pub struct Pod {
+    object: Value,
+    pub version: usize,
+    quality: usize,
+    pub is_started: bool,
+    pub is_deleting: bool,
+    is_unready: bool,
+    is_lost: bool,
+    /// The container that has exited, with its exit code.
+    exited: Option<(&'static str, i32)>,
+    restarts: u32,
+    worker: Option<Worker>,
+    sequence: u64,
+    /// The number of waves until its task ends.
+    task: usize,
+    /// Whether its process has been told to stop.
+    pub is_stopping: bool,
+}
+
+impl Pod {
+    fn quality(&self) -> Quality {
+        Quality::ALL[self.quality]
+    }
+
+    pub fn is_working(&self) -> bool {
+        let has_exited = self
+            .exited
+            .is_some_and(|(container, _)| container == "worker");
+        let can_run = matches!(self.quality(), Quality::Good | Quality::NeverReady);
+        self.is_started && can_run && !has_exited && !self.is_lost && !self.is_deleting
+    }
+
+    pub fn is_ready(&self) -> bool {
+        let is_healthy = self.quality() == Quality::Good && !self.is_unready;
+        self.is_working() && is_healthy && self.exited.is_none()
+    }
+
+    fn restarts_containers(&self) -> bool {
+        self.object["spec"]["restartPolicy"] == "Always"
+    }
+
+    fn status(&self) -> Value {
+        let status = |container: &Value| {
+            let exit = self.exited.filter(|(name, _)| container["name"] == *name);
+            let state = match exit {
+                _ if self.quality() == Quality::ImageMissing => {
+                    json!({"waiting": {"reason": "ImagePullBackOff"}})
+                }
+                Some((_, code)) => json!({"terminated": {"exitCode": code, "reason": "Error"}}),
+                None => json!({"running": {}}),
+            };
+            json!({"name": container["name"], "image": container["image"], "imageID": "",
+                "ready": self.is_ready(), "restartCount": self.restarts, "state": state})
+        };
+        let statuses: Vec<_> = items(&self.object["spec"]["containers"])
+            .iter()
+            .map(status)
+            .collect();
+        let phase = match self
+            .exited
+            .filter(|_| statuses.len() == 1 && !self.restarts_containers())
+        {
+            _ if self.quality() == Quality::ImageMissing => "Pending",
+            Some((_, 0)) => "Succeeded",
+            Some(_) => "Failed",
+            None => "Running",
+        };
+        let ready = if self.is_ready() { "True" } else { "False" };
+        json!({"phase": phase, "containerStatuses": statuses, "conditions": [{"type": "Ready", "status": ready}]})
+    }
+}
+
+pub struct Nodes {
+    pub namespace: String,
+    pub pods: BTreeMap<String, Pod>,
+    capacity: usize,
+    workers_report: bool,
+    /// Decides when workers take tasks, if they do.
+    tasks: Option<Rng>,
+    /// The pods that were deleted during a task, other than by the test.
+    pub interrupted: Vec<String>,
+    pub finished_tasks: usize,
+}
+
+impl Nodes {
+    pub fn new(namespace: String, workers_report: bool, tasks: Option<Rng>) -> Self {
+        Self {
+            namespace,
+            pods: BTreeMap::new(),
+            capacity: usize::MAX,
+            workers_report,
+            tasks,
+            interrupted: Vec::new(),
+            finished_tasks: 0,
+        }
+    }
+
+    /// Takes over the namespace's pods from a list, completes their deletion, and lets the workers
+    /// report. Returns whether anything has changed.
+    pub async fn sync(&mut self, cluster: &Cluster, list: &[Value]) -> bool {
+        let own = list
+            .iter()
+            .filter(|pod| pod["metadata"]["namespace"] == *self.namespace);
+        let mut before = std::mem::take(&mut self.pods);
+        let mut has_changed = false;
+        for object in own {
+            let name = text(&object["metadata"]["name"]);
+            let mut pod = before.remove(&name).unwrap_or_else(|| {
+                has_changed = true;
+                let image = text(
+                    &object["spec"]["containers"]
+                        .as_array()
+                        .and_then(|it| it.last())
+                        .expect("a worker")["image"],
+                );
+                let (version, quality) = image["worker:".len()..].split_once('-').expect("a tag");
+                Pod {
+                    object: object.clone(),
+                    version: version.parse().expect("a version"),
+                    quality: quality.parse().expect("a quality"),
+                    ..Pod::default()
+                }
+            });
+            if !object["metadata"]["deletionTimestamp"].is_null() {
+                if !pod.is_deleting && pod.task > 0 {
+                    self.interrupted.push(name.clone());
+                }
+                has_changed |= !pod.is_deleting;
+                (pod.is_deleting, pod.task) = (true, 0);
+                if !pod.is_lost {
+                    self.delete(cluster, &name, 0).await;
+                }
+            }
+            self.pods.insert(name, pod);
+        }
+        for pod in self.pods.values_mut() {
+            if self.workers_report && pod.is_working() {
+                has_changed |= report(cluster, pod).await;
+            }
+        }
+        has_changed || !before.is_empty()
+    }
+
+    /// Restarts exited containers, starts the pods that fit, and lets time pass for tasks. Returns
+    /// whether that has changed anything.
+    pub async fn wave(&mut self, cluster: &Cluster) -> bool {
+        let mut changed = Vec::new();
+        for (name, pod) in &mut self.pods {
+            let can_restart = pod.restarts_containers() && pod.quality() != Quality::Crashes;
+            if let Some((container, _)) = pod.exited.take_if(|_| can_restart && !pod.is_lost) {
+                pod.restarts += 1;
+                if container == "worker" {
+                    (pod.sequence, pod.is_stopping) = (0, false);
+                }
+                changed.push(name.clone());
+            }
+        }
+        let room = self.capacity.saturating_sub(self.scheduled());
+        let pending = self
+            .pods
+            .iter_mut()
+            .filter(|(_, pod)| !pod.is_started && !pod.is_deleting);
+        let mut pending: Vec<_> = pending.collect();
+        // Luck must not decide which pod gets the last slot.
+        pending.sort_by_key(|(_, pod)| (pod.quality, Reverse(pod.version)));
+        for (name, pod) in pending.into_iter().take(room) {
+            pod.is_started = cluster
+                .admin
+                .bind(&self.namespace, name, "node")
+                .await
+                .is_ok();
+            pod.exited = (pod.quality() == Quality::Crashes).then_some(("worker", 1));
+            changed.push(name.clone());
+        }
+        self.publish(cluster, &changed).await;
+        let is_blocking = self.advance_tasks(cluster).await;
+        is_blocking || !changed.is_empty()
+    }
+
+    /// Returns whether a worker that was told to stop has had a task.
+    async fn advance_tasks(&mut self, cluster: &Cluster) -> bool {
+        let Some(rng) = &mut self.tasks else {
+            return false;
+        };
+        let mut is_blocking = false;
+        for pod in self.pods.values_mut() {
+            is_blocking |= pod.is_stopping && pod.task > 0;
+            self.finished_tasks += usize::from(pod.task == 1);
+            pod.task = pod.task.saturating_sub(1);
+            if let Some(worker) = pod
+                .worker
+                .as_ref()
+                .filter(|_| pod.task == 0 && pod.is_working())
+                && !pod.is_stopping
+                && rng.bool()
+            {
+                pod.sequence += 1;
+                let state = format!("busy&seq={}", pod.sequence);
+                if cluster.report(worker, &state).await == "continue" {
+                    pod.task = rng.usize(1..=3);
+                }
+            }
+        }
+        is_blocking
+    }
+
+    /// Applies a step's effect on the pods. It hits the Ready pods with the oldest templates.
+    pub async fn apply(&mut self, cluster: &Cluster, step: Step) {
+        for (name, _) in self.pods.iter().filter(|(_, pod)| pod.is_lost) {
+            self.delete(cluster, name, 30).await;
+        }
+        let scheduled = self.scheduled();
+        let mut ready: Vec<_> = self
+            .pods
+            .iter_mut()
+            .filter(|(_, pod)| pod.is_ready() && !pod.is_stopping)
+            .collect();
+        ready.sort_by_key(|(_, pod)| pod.version);
+        let count = match step {
+            Step::Crash { .. } | Step::Unready => 1,
+            Step::Delete(count) | Step::LoseNode(count) => count,
+            _ => 0,
+        };
+        let mut hit = Vec::new();
+        for (name, pod) in ready.into_iter().take(count) {
+            let has_sidecar = items(&pod.object["spec"]["containers"]).len() > 1;
+            match step {
+                Step::Crash {
+                    worker: false,
+                    exit_code,
+                } if has_sidecar => pod.exited = Some(("sidecar", exit_code)),
+                Step::Crash { exit_code, .. } => {
+                    (pod.exited, pod.task) = (Some(("worker", exit_code)), 0)
+                }
+                Step::Unready => pod.is_unready = true,
+                Step::LoseNode(_) => (pod.is_lost, pod.task) = (true, 0),
+                _ => pod.task = 0,
+            }
+            hit.push(name.clone());
+        }
+        match step {
+            Step::Delete(_) => {
+                for name in hit.drain(..) {
+                    self.delete(cluster, &name, 30).await;
+                }
+            }
+            Step::FillNodes(room) => self.capacity = scheduled + room,
+            Step::Heal => {
+                self.capacity = usize::MAX;
+                for (name, pod) in &mut self.pods {
+                    (pod.is_deleting, pod.is_lost) = (pod.is_deleting || pod.is_lost, false);
+                    hit.extend(std::mem::take(&mut pod.is_unready).then(|| name.clone()));
+                }
+            }
+            _ => {}
+        }
+        self.publish(cluster, &hit).await;
+    }
+
+    fn scheduled(&self) -> usize {
+        let pods = self.pods.values();
+        pods.filter(|pod| pod.is_started && !pod.is_deleting && !pod.is_lost)
+            .count()
+    }
+
+    /// Writes the status of these pods. A pod may have been deleted meanwhile.
+    async fn publish(&self, cluster: &Cluster, names: &[String]) {
+        for name in names {
+            let status = self.pods[name].status();
+            let _ = cluster
+                .admin
+                .patch_status(&self.namespace, name, status)
+                .await;
+        }
+    }
+
+    async fn delete(&self, cluster: &Cluster, name: &str, grace: u32) {
+        let path = format!("/api/v1/namespaces/{}/pods/{name}", self.namespace);
+        let _ = cluster
+            .admin
+            .delete(&path, &json!({"gracePeriodSeconds": grace}))
+            .await;
+    }
+}
+
+/// Sends the report of a Fleet's worker. Returns whether it has just been told to stop, or has to wait.
+async fn report(cluster: &Cluster, pod: &mut Pod) -> bool {
+    if pod.worker.is_none() {
+        pod.worker = cluster.worker(&pod.object).await;
+    }
+    let Some(worker) = &pod.worker else {
+        return true;
+    };
+    let state = match (pod.task, pod.is_stopping) {
+        (0, true) => "drained",
+        (0, false) => "idle",
+        _ => "busy",
+    };
+    pod.sequence += 1;
+    match &*cluster
+        .report(worker, &format!("{state}&seq={}", pod.sequence))
+        .await
+    {
+        "stop" => !std::mem::replace(&mut pod.is_stopping, true),
+        reply => reply != "continue" && !pod.is_stopping,
+    }
+}

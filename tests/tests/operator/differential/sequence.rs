@@ -1,0 +1,100 @@
+//! Generates what users and the cluster do to a workload.
+
+use fastrand::Rng;
+use serde_json::{Value, json};
+
+/// How the pods of a template behave.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Quality {
+    Good,
+    NeverReady,
+    Crashes,
+    ImageMissing,
+}
+
+impl Quality {
+    pub const ALL: [Self; 4] = [
+        Self::Good,
+        Self::NeverReady,
+        Self::Crashes,
+        Self::ImageMissing,
+    ];
+}
+
+#[derive(Clone, Copy, Debug)]
+pub enum Step {
+    Scale(u64),
+    Release(Quality),
+    Rollback,
+    /// A container of a Ready pod exits: the worker, or else its sidecar.
+    Crash {
+        worker: bool,
+        exit_code: i32,
+    },
+    /// A Ready pod fails its readiness probe until [`Step::Heal`].
+    Unready,
+    /// This many Ready pods are deleted.
+    Delete(usize),
+    /// A node with this many Ready pods is lost. They are evicted at the next step.
+    LoseNode(usize),
+    /// The nodes have room for this many more pods than are scheduled now.
+    FillNodes(usize),
+    Heal,
+}
+
+/// The choices of one seed.
+pub struct Sequence {
+    pub replicas: u64,
+    pub max_surge: Value,
+    pub max_unavailable: Value,
+    pub has_sidecar: bool,
+    pub workers_report: bool,
+    /// Each step, with the number of times that the kubelet starts pods before the next step. `None`
+    /// means until nothing changes.
+    pub steps: Vec<(Step, Option<usize>)>,
+}
+
+impl Sequence {
+    /// Generates `length` steps, between a first one that starts the pods and two that repair
+    /// everything. Even seeds use no percentages, which version 0.1 lacks.
+    pub fn new(seed: u64, length: usize) -> Self {
+        let mut rng = Rng::with_seed(seed);
+        let limits = match seed % 2 {
+            0 => json!([[1, 0], [2, 1], [0, 1], [3, 0]]),
+            _ => json!([["25%", "25%"], ["25%", 0], ["100%", 0], [0, "50%"]]),
+        };
+        let limits = &limits[rng.usize(..4)];
+        let mut steps = vec![(Step::Heal, None)];
+        for _ in 0..length {
+            let waves = (rng.u8(..4) == 0).then(|| rng.usize(..3));
+            steps.push((random_step(&mut rng), waves));
+        }
+        steps.extend([(Step::Heal, None), (Step::Release(Quality::Good), None)]);
+        Self {
+            replicas: rng.u64(1..=5),
+            max_surge: limits[0].clone(),
+            max_unavailable: limits[1].clone(),
+            has_sidecar: rng.bool(),
+            workers_report: rng.u8(..4) > 0,
+            steps,
+        }
+    }
+}
+
+fn random_step(rng: &mut Rng) -> Step {
+    match rng.u8(..16) {
+        0..4 => Step::Scale(rng.u64(..=6)),
+        4..6 => Step::Release(Quality::Good),
+        6..8 => Step::Release(Quality::ALL[rng.usize(1..4)]),
+        8 => Step::Rollback,
+        9 => Step::Crash {
+            worker: rng.bool(),
+            exit_code: [0, 1, 137][rng.usize(..3)],
+        },
+        10 => Step::Unready,
+        11..13 => Step::Delete(rng.usize(1..=3)),
+        13 => Step::LoseNode(rng.usize(1..=2)),
+        14 => Step::FillNodes(rng.usize(..2)),
+        _ => Step::Heal,
+    }
+}

@@ -1,0 +1,245 @@
+//! One sequence, applied to a Deployment, to a Fleet with idle workers, and to one with busy workers.
+
+use super::{
+    nodes::{Nodes, Pod, image},
+    sequence::{Quality, Sequence, Step},
+};
+use crate::kit::{Cluster, condition, fleets, items};
+use fastrand::Rng;
+use serde_json::{Value, json};
+
+/// Both controllers report a stalled rollout after this many seconds.
+const PROGRESS_SECONDS: u32 = 3;
+
+pub struct Trial {
+    pub seed: u64,
+    sequence: Sequence,
+    replicas: u64,
+    /// The version and the quality of each template that was applied, the current one last.
+    releases: Vec<(usize, Quality)>,
+    /// The Deployment's pods, the idle Fleet's, and the busy Fleet's.
+    pub sides: [Nodes; 3],
+    /// How many more waves the current step has, if they are limited.
+    waves: Option<usize>,
+    /// The states so far, for the message of a failure.
+    log: Vec<String>,
+}
+
+fn count(nodes: &Nodes, is_counted: impl Fn(&Pod) -> bool) -> u64 {
+    nodes.pods.values().filter(|pod| is_counted(pod)).count() as u64
+}
+
+impl Trial {
+    pub async fn start(cluster: &Cluster, seed: u64, length: usize) -> Self {
+        let sequence = Sequence::new(seed, length);
+        let trial = Self {
+            sides: [
+                Nodes::new(format!("deployment-{seed}"), false, None),
+                Nodes::new(format!("idle-{seed}"), sequence.workers_report, None),
+                Nodes::new(format!("busy-{seed}"), true, Some(Rng::with_seed(seed))),
+            ],
+            replicas: sequence.replicas,
+            releases: vec![(0, Quality::Good)],
+            waves: None,
+            log: Vec::new(),
+            sequence,
+            seed,
+        };
+        for (side, (collection, object)) in trial.sides.iter().zip(trial.objects()) {
+            cluster.admin.create_namespace(&side.namespace).await;
+            cluster
+                .admin
+                .post(&collection, &object)
+                .await
+                .expect("the workload is valid");
+        }
+        trial
+    }
+
+    fn release(&self) -> (usize, Quality) {
+        *self.releases.last().expect("there is a release")
+    }
+
+    /// Returns the collection and the object of each side.
+    fn objects(&self) -> [(String, Value); 3] {
+        let (version, quality) = self.release();
+        let mut containers = vec![json!({"name": "worker", "image": image(version, quality)})];
+        if self.sequence.has_sidecar {
+            containers.insert(0, json!({"name": "sidecar", "image": "sidecar:1"}));
+        }
+        let labels = json!({"app": "w"});
+        let template = json!({"metadata": {"labels": labels}, "spec": {"containers": containers}});
+        let mut limits = json!({"maxSurge": self.sequence.max_surge, "maxUnavailable": self.sequence.max_unavailable});
+        let deployment = json!({"metadata": {"name": "w"}, "spec": {
+            "replicas": self.replicas, "template": template, "selector": {"matchLabels": labels},
+            "strategy": {"rollingUpdate": limits}, "progressDeadlineSeconds": PROGRESS_SECONDS,
+        }});
+        limits["progressTimeout"] = format!("{PROGRESS_SECONDS}s").into();
+        let fleet = json!({"apiVersion": "evenkeel.dev/v1alpha1", "kind": "Fleet", "metadata": {"name": "w"},
+            "spec": {"replicas": self.replicas, "template": template, "roll": limits}});
+        let [first, idle, busy] = &self.sides;
+        [
+            (
+                format!("/apis/apps/v1/namespaces/{}/deployments", first.namespace),
+                deployment,
+            ),
+            (fleets(&idle.namespace), fleet.clone()),
+            (fleets(&busy.namespace), fleet),
+        ]
+    }
+
+    pub async fn apply(&mut self, cluster: &Cluster, index: usize) {
+        let (step, waves) = self.sequence.steps[index];
+        self.waves = waves;
+        self.log.push(format!("{step:?}, waves: {waves:?}"));
+        match step {
+            Step::Scale(replicas) => self.replicas = replicas,
+            Step::Release(quality) => self.releases.push((index, quality)),
+            Step::Rollback if self.releases.len() > 1 => drop(self.releases.pop()),
+            _ => {}
+        }
+        for (collection, object) in self.objects() {
+            let spec = json!({"spec": {"replicas": self.replicas, "template": object["spec"]["template"]}});
+            cluster
+                .admin
+                .merge(&format!("{collection}/w"), &spec)
+                .await
+                .expect("the edit is valid");
+        }
+        for side in &mut self.sides {
+            side.apply(cluster, step).await;
+        }
+    }
+
+    /// Lets the kubelets act once, unless the step is over. Returns whether anything has changed.
+    pub async fn wave(&mut self, cluster: &Cluster) -> bool {
+        let state = self.describe_pods();
+        if self.log.last() != Some(&state) {
+            self.log.push(state);
+        }
+        if self.waves == Some(0) {
+            return false;
+        }
+        self.waves = self.waves.map(|waves| waves - 1);
+        let mut has_changed = false;
+        for side in &mut self.sides {
+            has_changed |= side.wave(cluster).await;
+        }
+        has_changed
+    }
+
+    /// Returns how the pods of the idle Fleet are worse than the Deployment's, or which task was
+    /// interrupted.
+    pub fn compare_pods(&self) -> Option<String> {
+        let ([deployment, fleet, busy], version) = (&self.sides, self.release().0);
+        if let Some(pod) = busy.interrupted.first() {
+            return Some(format!("{pod} was deleted during a task"));
+        }
+        let is_serving = |pod: &Pod| pod.is_ready() && !pod.is_stopping;
+        let both = |is_counted: &dyn Fn(&Pod) -> bool| {
+            [deployment, fleet].map(|side| count(side, is_counted).min(self.replicas))
+        };
+        let ready = both(&is_serving);
+        let updated = both(&|pod| is_serving(pod) && pod.version == version);
+        let is_outdated = |pod: &Pod| pod.version != version && !pod.is_deleting;
+        let is_rolled_out = updated[0] == self.replicas && count(deployment, is_outdated) == 0;
+        let still_work = count(fleet, |pod| {
+            is_outdated(pod) && pod.is_working() && !pod.is_stopping
+        });
+        let problem = if ready[1] < ready[0] {
+            "has fewer Ready pods"
+        } else if is_rolled_out && (updated[1] < updated[0] || still_work > 0) {
+            "reaches the new template later"
+        } else {
+            return None;
+        };
+        Some(format!("the Fleet {problem}"))
+    }
+
+    /// Returns how the status of the idle Fleet is more optimistic than its pods or than the status of
+    /// the Deployment.
+    pub fn compare_status(&self, deployments: &[Value], fleets: &[Value]) -> Option<String> {
+        let find = |list: &[Value], side: &Nodes| {
+            let found = list
+                .iter()
+                .find(|it| it["metadata"]["namespace"] == *side.namespace);
+            found.cloned().expect("the workload exists")
+        };
+        let (deployment, fleet) = (
+            find(deployments, &self.sides[0]),
+            find(fleets, &self.sides[1]),
+        );
+        let version = self.release().0;
+        let updated = count(&self.sides[1], |pod| {
+            pod.is_ready() && pod.version == version
+        });
+        let mut conditions = items(&deployment["status"]["conditions"]).iter();
+        let is_stalled = conditions.any(|it| it["reason"] == "ProgressDeadlineExceeded");
+        let is_ready = condition(&fleet, "Ready").is_some();
+        let problem = if fleet["status"]["observedGeneration"] != fleet["metadata"]["generation"] {
+            "does not describe the latest spec"
+        } else if fleet["status"]["readyReplicas"].as_u64()
+            > Some(count(&self.sides[1], Pod::is_ready))
+        {
+            "counts pods that are not Ready"
+        } else if is_ready != (updated >= self.replicas) {
+            "has the wrong Ready condition"
+        } else if is_stalled && !is_ready && condition(&fleet, "Stalled").is_none() {
+            "is not Stalled, although the Deployment's is"
+        } else {
+            return None;
+        };
+        Some(format!(
+            "the Fleet's status {problem}: {}",
+            fleet["status"]["conditions"]
+        ))
+    }
+
+    /// Returns which side does not have exactly the pods that it should have after the last step.
+    pub fn check_end(&self) -> Option<String> {
+        let is_wanted = |pod: &Pod| pod.is_ready() && pod.version == self.release().0;
+        let side = self
+            .sides
+            .iter()
+            .find(|side| [count(side, is_wanted), count(side, |_| true)] != [self.replicas; 2]);
+        side.map(|side| format!("{} has not converged", side.namespace))
+    }
+
+    /// Lists each pod's version with its state: Ready, unready, pending, stopping or deleting.
+    fn describe_pods(&self) -> String {
+        let describe = |pod: &Pod| {
+            let state = match pod {
+                _ if pod.is_deleting => 'd',
+                _ if pod.is_stopping => 's',
+                _ if pod.is_ready() => 'R',
+                _ if pod.is_started => 'u',
+                _ => 'p',
+            };
+            format!("{}{state}", pod.version)
+        };
+        let sides = self.sides.each_ref().map(|side| {
+            let mut pods: Vec<_> = side.pods.values().map(describe).collect();
+            pods.sort();
+            pods.join(" ")
+        });
+        format!("    {}", sides.join(" | "))
+    }
+
+    pub fn describe_failure(&self, problem: &str) -> String {
+        let Sequence {
+            replicas,
+            max_surge,
+            max_unavailable,
+            has_sidecar,
+            workers_report,
+            ..
+        } = &self.sequence;
+        format!(
+            "seed {}: {problem}\n{replicas} replicas, maxSurge {max_surge}, maxUnavailable {max_unavailable}, \
+             sidecar: {has_sidecar}, reports: {workers_report}\n    Deployment | idle Fleet | busy Fleet\n{}\n{}",
+            self.seed,
+            self.log.join("\n"),
+            self.describe_pods()
+        )
+    }
+}

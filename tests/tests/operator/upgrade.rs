@@ -1,0 +1,71 @@
+//! Upgrades the operator from version 0.1, whose command `EVENKEEL_RELEASED_BIN` names.
+
+use crate::{
+    apply,
+    hardening::{cluster_with_node, on_node},
+    is_ready_with,
+    kit::condition,
+    patch,
+};
+use serde_json::json;
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs the released command"]
+async fn upgrade_replaces_no_pod() {
+    let released =
+        std::env::var("EVENKEEL_RELEASED_BIN").expect("the path of the released command");
+    let mut cluster = cluster_with_node().await;
+    cluster.admin.create_namespace("other").await;
+    cluster.sh(&format!("'{released}' crd | kubectl apply -f -"));
+    cluster.until_ok("kubectl explain fleet.spec.template | grep 'replaced by a new pod' && ! kubectl explain fleet.spec.minReadySeconds").await;
+    // Neither defaulting nor pruning may change this template.
+    let mut fleet = on_node("tasks", 2);
+    let template = &mut fleet["spec"]["template"];
+    template["metadata"] = json!({"creationTimestamp": null, "labels": {"app": "tasks"}});
+    let container = &mut template["spec"]["containers"][0];
+    container["ports"] = json!([{"containerPort": 80}]);
+    container["resources"] = json!({"limits": {"cpu": 0.5}, "requests": null});
+    container["env"] = json!([{"name": "A", "value": "1"}, {"name": "A", "value": "2"}]);
+    cluster.sh(&apply("shop", &fleet).replace("apply", "create"));
+    cluster.sh(&apply("other", &on_node("tasks", 2)));
+    cluster.start_operator_with(Some(&released), &[]);
+    let before = cluster
+        .work_until("it is ready", &[], is_ready_with(2))
+        .await;
+    cluster.sh("kubectl -n other wait fleet/tasks --for=condition=Ready --timeout=120s");
+    let silent = cluster.workers("other").await;
+
+    cluster.take_operator().kill().await;
+    cluster.sh("evenkeel crd | kubectl apply -f -");
+    cluster
+        .until_ok("kubectl explain fleet.spec.minReadySeconds")
+        .await;
+    cluster.start_operator();
+    for (namespace, workers) in [("shop", &before), ("other", &silent)] {
+        let is_adopted = async || {
+            let fleet = cluster.tasks(namespace).await;
+            assert!(condition(&fleet, "Ready").is_some(), "{fleet}");
+            fleet["status"]["acceptedSpec"].is_string()
+        };
+        cluster.until("it is adopted", is_adopted).await;
+        assert_eq!(
+            cluster.tasks(namespace).await["status"]["updatedReplicas"],
+            2
+        );
+        assert_eq!(cluster.workers(namespace).await, *workers);
+    }
+    // Old pods keep their tokens and their protection, and those that never report need none.
+    cluster.sh(&patch(json!({"replicas": 0})));
+    cluster.sh("kubectl -n other scale fleet/tasks --replicas=0");
+    cluster
+        .until("they are gone", async || {
+            cluster.workers("other").await.is_empty()
+        })
+        .await;
+    cluster
+        .work_until("only the busy one is left", &before[..1], |workers, _| {
+            workers.len() == 1
+        })
+        .await;
+    assert_eq!(cluster.report(&before[0], "busy").await, "stop");
+}
