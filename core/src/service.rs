@@ -3,6 +3,9 @@
 use crate::types::Span;
 use serde::{Deserialize, Serialize};
 
+/// The reason in the evidence of a worker that was deleted because its drain has timed out.
+pub const BUSY_TIMEOUT: &str = "BusyTimeout";
+
 /// A number of workers, either fixed or relative to the group's target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -27,6 +27,8 @@ pub const MAIN_CONTAINER_OVERRIDE: &str = "evenkeel.dev/main-container";
 /// The label that shows whether a service's worker is busy, and records that it has reported
 /// (SERVICE).
 pub const STATE: &str = "evenkeel.dev/state";
+/// The label that is `true` on a service's pod while it has to leave its node (MOVE).
+pub const DISPLACED: &str = "evenkeel.dev/displaced";
 /// The annotation that is `true` on a service's pod if the pod restarts its containers (SERVICE).
 pub const RESTARTS: &str = "evenkeel.dev/restarts-containers";
 

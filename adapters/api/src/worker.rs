@@ -10,6 +10,8 @@ use evenkeel_core::{
     observed::{PodView, RecordedState, Stopped},
 };
 
+const DELETION_COST: &str = "controller.kubernetes.io/pod-deletion-cost";
+
 /// Sets `view.worker`. A container that the kubelet will restart has not ended the pod, so it is
 /// shown as waiting.
 pub(super) fn complete_view(view: &mut PodView, pod: &Pod) {
@@ -17,6 +19,9 @@ pub(super) fn complete_view(view: &mut PodView, pod: &Pod) {
     view.worker.recorded = state.map_or(RecordedState::Unknown, |name| {
         RecordedState::from_name(name)
     });
+    view.worker.displaced = pod.metadata.labels.contains_key(labels::DISPLACED);
+    let cost = pod.metadata.annotations.get(DELETION_COST);
+    view.worker.deletion_cost = cost.and_then(|cost| cost.parse().ok()).unwrap_or(0);
     if !pod.metadata.annotations.contains_key(labels::RESTARTS) {
         return;
     }

@@ -14,6 +14,10 @@ pub struct WorkerView {
     pub stopped: Stopped,
     /// The state in the pod's label.
     pub recorded: RecordedState,
+    /// Whether the pod is labeled as having to leave its node (MOVE).
+    pub displaced: bool,
+    /// The pod's deletion cost. Among equally useful workers, those with a lower cost go first.
+    pub deletion_cost: i32,
 }
 
 impl WorkerView {

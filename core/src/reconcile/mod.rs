@@ -4,9 +4,10 @@
 //! The snapshot has already determined what is due for individual executors. The reconciler turns
 //! that into notices and actions, and closes the gap between each group's target and its count.
 //! Each step has a module: `notify` (notices), `write` (deletes, labels and resizes), `grow`,
-//! `claim`, `shrink`, `roll`, `service`, `fallbacks` and `status`.
+//! `claim`, `shrink`, `roll`, `service`, `displaced`, `fallbacks` and `status`.
 
 mod claim;
+mod displaced;
 mod fallbacks;
 mod grow;
 mod notify;
@@ -338,13 +339,15 @@ impl<'a> GroupSummary<'a> {
         let surge = self
             .rollout
             .map_or(self.rolls.len() as u64, |rollout| rollout.surge);
-        surge + u64::from(self.state.tally.rolling_out)
+        surge + u64::from(self.state.tally.rolling_out + self.state.tally.displaced)
     }
 
     /// Returns the target plus one for each executor that is being replaced, because the
-    /// replacement is created first (ROLL).
+    /// replacement is created first (ROLL, MOVE).
     fn surge_target(&self) -> u64 {
-        self.target.saturating_add(self.rolls.len() as u64)
+        let displaced = u64::from(self.state.tally.displaced);
+        self.target
+            .saturating_add(self.rolls.len() as u64 + displaced)
     }
 }
 

@@ -1,7 +1,8 @@
 //! SERVICE: scale-in and rollouts of a group that is kept like a Deployment.
 //!
 //! The plan follows from counts alone. A rollout keeps as many outdated workers as its floor needs,
-//! removes the others, and fills the room below its ceiling. Draining workers are in neither count.
+//! removes the others, and fills the room below its ceiling. Draining and displaced workers are in
+//! neither count.
 
 use super::{GroupSummary, Planner, zones::Zones};
 use crate::{
@@ -41,7 +42,8 @@ impl Rollout {
         let can_restore = !progress.is_complete && !progress.previous_has_failed;
         let previous = service.previous_template;
         let previous_template = previous.filter(|previous| can_restore && *previous != template);
-        let (current, outdated) = (u64::from(tally.counting), u64::from(tally.outdated));
+        let current = u64::from(tally.counting - tally.displaced);
+        let outdated = u64::from(tally.outdated - tally.displaced_outdated);
         if target == 0 || outdated == 0 && previous_template.is_none() {
             return None;
         }
@@ -71,7 +73,7 @@ impl Rollout {
 
 /// How useful a worker is. The least useful ones are removed first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Usefulness {
+pub(super) enum Usefulness {
     /// The create was refused, so there is no pod.
     Refused,
     /// The outcome of the create is not known yet.
@@ -80,6 +82,8 @@ enum Usefulness {
     Unscheduled,
     Pending,
     Unavailable,
+    /// The pod is Ready, but has not been for `min_ready`.
+    Settling,
     /// The pod is Ready, but its worker has never reported.
     Silent,
     Idle,
@@ -90,7 +94,8 @@ impl Usefulness {
     fn of(executor: &Executor, config: &Config, now: Time) -> Self {
         match executor.class() {
             _ if executor.needs_drain(config) => match executor.availability(config, now) {
-                Err(_) => Self::Unavailable,
+                Err(None) => Self::Unavailable,
+                Err(Some(_)) => Self::Settling,
                 Ok(()) if !executor.is_registered() => Self::Silent,
                 Ok(()) if executor.is_idle_worker() => Self::Idle,
                 Ok(()) => Self::Busy,
@@ -108,22 +113,29 @@ impl Planner<'_> {
     /// Removes the workers that a service's target and rollout do not need.
     pub(super) fn remove_service_excess(&mut self, summary: &GroupSummary<'_>, service: &Service) {
         let Some(rollout) = summary.rollout else {
-            let victims = self.least_useful(summary, summary.excess(), |_| true);
+            let victims = self.least_useful(summary, summary.excess(), |it| !it.is_displaced());
             return self.remove_workers(summary, victims, Why::Shrink1);
         };
-        let mut victims = self.least_useful(summary, rollout.outdated_excess, |it| it.outdated);
+        let outdated = |it: &Executor| it.outdated && !it.is_displaced();
+        let mut victims = self.least_useful(summary, rollout.outdated_excess, outdated);
         let draining = u64::from(summary.state.tally.finishing_tasks);
         let allowed = service.draining(summary.target).saturating_sub(draining);
+        // Outdated workers above the target go for the scale-in, which has no such limit.
+        let tally = &summary.state.tally;
+        let outdated = u64::from(tally.outdated - tally.displaced_outdated);
+        let allowed = allowed.max(outdated.saturating_sub(summary.target));
         let not_busy = victims.partition_point(|(usefulness, _)| *usefulness < Usefulness::Busy);
         victims.truncate(not_busy.saturating_add(usize::try_from(allowed).unwrap_or(usize::MAX)));
         self.remove_workers(summary, victims, Why::Roll);
-        let victims = self.least_useful(summary, rollout.updated_excess, |it| !it.outdated);
+        let updated = |it: &Executor| !it.outdated && !it.is_displaced();
+        let victims = self.least_useful(summary, rollout.updated_excess, updated);
         self.remove_workers(summary, victims, Why::Shrink1);
     }
 
     /// Returns the `count` least useful of the group's current workers that match `filter`. Among
-    /// equals, those in the fullest zone go first, then outdated ones, then the youngest.
-    fn least_useful(
+    /// equals, those with the lowest deletion cost go first, then those in the fullest zone, then
+    /// outdated ones, then the youngest.
+    pub(super) fn least_useful(
         &self,
         summary: &GroupSummary<'_>,
         count: u64,
@@ -138,7 +150,8 @@ impl Planner<'_> {
         let key = |(id, executor): (&ExecutorId, &Executor)| {
             let created_at = executor.created_at().unwrap_or(Moment::LAST);
             let usefulness = Usefulness::of(executor, self.config, self.gate.now);
-            (usefulness, !executor.outdated, Reverse((created_at, *id)))
+            let rank = (usefulness, executor.worker().service.view.deletion_cost);
+            (rank, !executor.outdated, Reverse((created_at, *id)))
         };
         let mut ranked: Vec<_> = workers.map(key).collect();
         ranked.sort_unstable();
@@ -149,7 +162,7 @@ impl Planner<'_> {
                 Some(zones) => zones.balanced_order(ids),
                 None => ids.collect(),
             };
-            ids.into_iter().map(|id| (equals[0].0, id))
+            ids.into_iter().map(|id| (equals[0].0.0, id))
         });
         let count = usize::try_from(count).unwrap_or(usize::MAX);
         ordered.take(count).collect()
@@ -157,7 +170,7 @@ impl Planner<'_> {
 
     /// Drains the victims that may have a task, and deletes the others at their known revision. A
     /// victim with an open write stays for now, and no more useful worker goes in its place.
-    fn remove_workers(
+    pub(super) fn remove_workers(
         &mut self,
         summary: &GroupSummary<'_>,
         victims: Vec<(Usefulness, ExecutorId)>,
@@ -185,7 +198,8 @@ impl Planner<'_> {
     }
 
     /// Reports the current template as stalled if it has not reached the target, and has made no
-    /// progress for `progress_timeout`. Returns whether it is still on its way there.
+    /// progress for `progress_timeout`. Returns whether it is still on its way there, or workers
+    /// are moving.
     pub(super) fn check_service_progress(
         &mut self,
         index: usize,
@@ -202,6 +216,6 @@ impl Planner<'_> {
                 false => self.wake_at(stalled_at, WakeReason::Roll),
             }
         }
-        is_waiting
+        is_waiting || state.tally.displaced > 0
     }
 }

@@ -44,13 +44,15 @@ impl Planner<'_> {
     /// Removes executors from each group that exceeds its target.
     pub(super) fn remove_excess(&mut self) {
         let groups = self.groups;
-        if !self.gate.is_open() || groups.iter().all(|summary| summary.excess() == 0) {
+        let is_settled = |it: &GroupSummary<'_>| it.excess() == 0 && it.state.tally.displaced == 0;
+        if !self.gate.is_open() || groups.iter().all(is_settled) {
             return;
         }
         self.delete_budget = DeleteBudget::new(self.snapshot, self.config, self.gate.now);
         for summary in groups.iter() {
             if let Some(service) = self.config.service(summary.group) {
                 self.remove_service_excess(summary, service);
+                self.remove_displaced(summary, service);
                 continue;
             }
             // Executors that this plan already deletes for other reasons are still in the count, so

@@ -188,6 +188,9 @@ impl<S: Scope> Reducer<'_, S> {
         let drain_ends_at = index::drain_ends_at(self.config, executor);
         if drain_ends_at.is_some_and(|ends| ends <= self.now) {
             executor.lifecycle.finish_drain();
+            if executor.is_in_service(self.config) {
+                executor.with_extra(|extra| extra.worker.service.has_timed_out = true);
+            }
         }
         self.end_if_overdue(id, executor);
         if is_probe && executor.is_leaving() {

@@ -91,6 +91,10 @@ pub(crate) struct Tally {
     pub updated_silent: u32,
     /// Ready workers of the current template that only wait for `min_ready` (SERVICE).
     pub updated_settling: u32,
+    /// Workers that count, but have to leave their nodes. They are not among the updated ones (MOVE).
+    pub displaced: u32,
+    /// Workers in `displaced` that are also outdated.
+    pub displaced_outdated: u32,
 }
 
 impl Tally {
@@ -181,6 +185,8 @@ counters! {
     UpdatedAvailable => updated_available,
     UpdatedSilent => updated_silent,
     UpdatedSettling => updated_settling,
+    Displaced => displaced,
+    DisplacedOutdated => displaced_outdated,
 }
 
 /// The [`Tally`] counters that one executor contributes to.

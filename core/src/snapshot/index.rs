@@ -327,11 +327,18 @@ impl<S: Scope> Reducer<'_, S> {
         counter_flags.add(Counter::Unavailable, unavailable);
         if counts && executor.is_in_service(config) {
             let is_registered = executor.is_registered();
-            let is_updated = available.is_ok() && !executor.outdated;
+            let is_displaced = executor.is_displaced();
+            counter_flags.add(Counter::Displaced, is_displaced);
+            counter_flags.add(
+                Counter::DisplacedOutdated,
+                is_displaced && executor.outdated,
+            );
+            let stays = !executor.outdated && !is_displaced;
+            let is_updated = available.is_ok() && stays;
             counter_flags.add(Counter::Reported, is_registered);
             counter_flags.add(Counter::UpdatedAvailable, is_updated);
             counter_flags.add(Counter::UpdatedSilent, is_updated && !is_registered);
-            let is_settling = available_at.is_some() && !executor.outdated;
+            let is_settling = available_at.is_some() && stays;
             counter_flags.add(Counter::UpdatedSettling, is_settling);
         }
         let due = executor.write_due(config, now, &start_deadline).is_some();

@@ -716,8 +716,7 @@ impl ExecutorState<'_> {
     /// Returns whether the executor's pod is running and Ready.
     #[must_use]
     pub fn is_pod_ready(&self) -> bool {
-        let seen = self.executor.seen();
-        seen.is_some_and(|seen| seen.ready_since.is_some())
+        self.executor.is_pod_ready()
     }
 
     /// Returns the rule under which the executor is being drained or deleted, or `None` if it is

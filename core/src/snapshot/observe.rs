@@ -17,6 +17,7 @@ use crate::{
     observed::{PodView, RecordedState},
     output::{Cause, Evidence, Why},
     plan::{Class, Finding},
+    service::BUSY_TIMEOUT,
     types::{ExecutorId, Group, Moment, Name, Revision, Span, Time},
 };
 use std::sync::Arc;
@@ -491,9 +492,14 @@ impl<S: Scope> Reducer<'_, S> {
         if executor.has_ended() {
             return;
         }
+        let has_timed_out = executor.worker().service.has_timed_out;
         let termination_reason = executor.termination_reason.get_or_insert_with(|| {
             TerminationReason::new(Cause::DeletedByOther, Evidence::default())
         });
+        if has_timed_out {
+            let evidence = &mut Arc::make_mut(termination_reason).evidence;
+            Arc::make_mut(evidence).reason = Some(BUSY_TIMEOUT.into());
+        }
         let cause = termination_reason.cause.clone();
         let was_wanted = matches!(executor.lifecycle, Lifecycle::Wanted);
         if was_wanted && executor.is_in_service(self.config) {

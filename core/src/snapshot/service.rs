@@ -51,12 +51,16 @@ impl GroupState {
         if available > state.most_available {
             (state.most_available, self.rollout_progress_at) = (available, now);
         }
-        state.is_complete |= u64::from(available) >= target;
+        // A target of 0 shows nothing about the template.
+        state.is_complete |= u64::from(available) >= target.max(1);
     }
 
     /// Restarts the tracking of the rollout after the target or the template has changed.
     pub fn restart_service(&mut self, service: &Service, now: Time, is_new_template: bool) {
         self.service.most_available = 0;
+        if self.tally.counting == 0 {
+            self.rollout_progress_at = now;
+        }
         if is_new_template {
             (self.service.is_complete, self.service.previous_has_failed) = (false, false);
             self.rolls.clear();
@@ -69,7 +73,12 @@ impl<S: Scope> Reducer<'_, S> {
     /// Delays the replacement of a worker that has failed, and of no other. The delay grows with
     /// each consecutive failure in the same slot.
     pub(super) fn delay_replacement(&mut self, executor: &Executor, cause: &Cause) {
-        let has_not_worked = *cause == Cause::Completed && !executor.is_registered();
+        let has_not_worked = match cause {
+            Cause::Completed => !executor.is_registered(),
+            // The kubelet has rejected the pod, and would reject the next one too.
+            Cause::Evicted => !executor.started_reported && !executor.is_registered(),
+            _ => false,
+        };
         if !cause.is_failure() && !has_not_worked {
             return;
         }

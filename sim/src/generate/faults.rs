@@ -240,6 +240,10 @@ fn node_fault(rng: &mut Generator, kind: Kind) -> Option<Event> {
             node: rng.below(16) as u32,
             back: long(rng),
         },
+        Kind::NodeDrain => Event::NodeDrain {
+            node: rng.below(16) as u32,
+            lasts: rng.span(100, 120_000),
+        },
         Kind::PullError => Event::PullError {
             percent: rng.choose(&[30, 100]),
             lasts: long(rng),

@@ -270,7 +270,7 @@ fn generate_kinds(rng: &mut Generator, mix: &Mix) -> Vec<Kind> {
                 &RARE_KINDS,
                 &ROLLOUT_KINDS,
                 &METADATA_KINDS,
-                &[Kind::Queue],
+                &[Kind::Queue, Kind::NodeDrain],
             ]
             .concat();
             let uses_main_stream = |kind: &&Kind| !own_stream_kinds.contains(kind);

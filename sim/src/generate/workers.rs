@@ -73,15 +73,14 @@ pub(super) fn test_case(seed: u64) -> TestCase {
     // A stream of its own keeps the other cases the same.
     let mut service_rng = Generator::named_stream(seed, "service");
     if service_rng.percent(50) {
-        make_service(&mut service_rng, &mut case.config);
-        for _ in 0..service_rng.below(4) {
-            let rng = &mut service_rng;
-            happenings.extend(faults::generate_faults(
-                rng,
-                Kind::Restart,
-                Size::Small,
-                &case,
-            ));
+        let service = make_service(&mut service_rng, &mut case.config);
+        // The kubelet restarts no container of a pod whose policy is `Never`.
+        let restarts = service.restart_containers.then_some(Kind::Restart);
+        for kind in restarts.into_iter().chain([Kind::NodeDrain]) {
+            for _ in 0..service_rng.below(4) {
+                let events = faults::generate_faults(&mut service_rng, kind, Size::Small, &case);
+                happenings.extend(events);
+            }
         }
     }
     for kind in KINDS {
@@ -121,7 +120,7 @@ fn generate_config(rng: &mut Generator, group: &Group) -> Config {
 }
 
 /// SERVICE: makes the workers a service.
-fn make_service(rng: &mut Generator, config: &mut Config) {
+fn make_service(rng: &mut Generator, config: &mut Config) -> Service {
     use Amount::{Count, Percent};
     let mut service = Service::default();
     (service.max_surge, service.max_unavailable) = rng.choose(&[
@@ -139,6 +138,7 @@ fn make_service(rng: &mut Generator, config: &mut Config) {
     for workers in groups.filter_map(|group| group.self_reporting.as_mut()) {
         workers.service = Some(service);
     }
+    service
 }
 
 /// Generates a new target or template. Sometimes the next delete is slow and the driver crashes, so

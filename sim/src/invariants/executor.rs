@@ -92,6 +92,9 @@ pub struct ExecutorRecord {
     /// Whether the pod was running and Ready in its latest observation.
     #[serde(skip)]
     pub(super) pod_ready: Observed,
+    /// Whether the pod had to leave its node in its latest observation.
+    #[serde(skip)]
+    pub(super) displaced: Observed,
     /// Whether the pod was waiting in a queue in its latest observation.
     #[serde(skip)]
     pub(super) queued: Observed,
@@ -246,6 +249,7 @@ impl ExecutorRecord {
     pub(super) fn observe_status(&mut self, view: &PodView, uncertain: bool) {
         let is_ready = view.phase == Phase::Running && view.ready;
         self.pod_ready.update(is_ready, uncertain);
+        self.displaced.update(view.worker.displaced, uncertain);
         let is_queued = view.conditions.queued;
         self.queued.update(is_queued, uncertain);
         if view.worker.stopped == Stopped::Worker {

@@ -125,7 +125,11 @@ fn check_group_limit(
         _ if roll.every.is_some() || (replaces && outdated) => u64::from(roll.at_once),
         _ => 0,
     };
-    if live + in_flight + 1 > target.saturating_add(surge) {
+    // MOVE: each displaced executor is replaced before it leaves.
+    let records = model.executors.values();
+    let displaced =
+        records.filter(|it| it.group == *group && it.may_stay() && it.displaced.possibly);
+    if live + in_flight + 1 > target.saturating_add(surge + displaced.count() as u64) {
         return violated(format!(
             "group {group}: a create was issued with {live} executors alive and {in_flight} \
              creates in flight, but the target is {target}"

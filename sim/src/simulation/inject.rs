@@ -49,6 +49,7 @@ pub(super) enum FaultTimer {
     /// Sets the admission queue's quota, or removes the queue if `None`.
     Queue(Option<u64>),
     SoldOut,
+    NodeDrain(Name),
     NeverReady,
     Unready(Name),
     /// The executor in this pod finishes its work and exits successfully.
@@ -343,6 +344,7 @@ impl Simulation {
                     ScheduledEvent::FaultTimer(FaultTimer::Queue(None)),
                 );
             }
+            Event::NodeDrain { node, lasts } => self.drain_node(*node, *lasts),
             Event::SoldOut(duration) => self.cordon_spot_nodes(*duration),
             Event::SpotWave(duration) => {
                 self.cordon_spot_nodes(*duration);
@@ -527,12 +529,31 @@ impl Simulation {
         });
     }
 
+    fn nth_node(&self, index: u32) -> Option<Name> {
+        let index = (index as usize).checked_rem(self.world.nodes().len())?;
+        self.world.nodes().keys().nth(index).cloned()
+    }
+
+    fn drain_node(&mut self, index: u32, duration: Span) {
+        if let Some(node) = self.nth_node(index) {
+            self.world.cordon(&node);
+            self.label_displaced(&node, Some("true"));
+            let at = self.world.now().after(duration);
+            self.schedule(at, ScheduledEvent::FaultTimer(FaultTimer::NodeDrain(node)));
+        }
+    }
+
+    fn label_displaced(&mut self, node: &str, value: Option<&str>) {
+        let pods = self.world.pods();
+        let pods = pods.filter(|pod| pod.spec.node_name.as_deref() == Some(node));
+        let names: Vec<_> = pods.map(|pod| pod.metadata.name.clone()).collect();
+        for name in names {
+            self.try_world(|world| world.set_labels(&name, &[(labels::DISPLACED, value)]));
+        }
+    }
+
     fn lose_node(&mut self, index: u32, replace_after: Span) {
-        let count = self.world.nodes().len();
-        let Some(index) = (index as usize).checked_rem(count) else {
-            return;
-        };
-        if let Some(node) = self.world.nodes().keys().nth(index).cloned() {
+        if let Some(node) = self.nth_node(index) {
             self.world.lose_node(&node);
             let at = self.world.now().after(replace_after);
             self.schedule(at, ScheduledEvent::FaultTimer(FaultTimer::AddNode));
@@ -595,6 +616,10 @@ impl Simulation {
             FaultTimer::Queue(quota) => self.world.set_queue(quota),
             FaultTimer::NeverReady => self.world.set_never_ready(false),
             FaultTimer::Unready(name) => self.try_world(|world| world.set_ready(&name, true)),
+            FaultTimer::NodeDrain(node) => {
+                self.world.uncordon(&node);
+                self.label_displaced(&node, None);
+            }
             FaultTimer::SoldOut => self.world.uncordon_all(),
             FaultTimer::ExecutorCompletes(name) => {
                 self.try_world(|world| world.kill_container(&name, 0, None))

@@ -401,6 +401,13 @@ pub enum Event {
         /// Duration of the fault.
         lasts: Span,
     },
+    /// A node is cordoned, and its pods are labeled as displaced, as the operator does (MOVE).
+    NodeDrain {
+        /// The index of the node, modulo the number of nodes.
+        node: u32,
+        /// Time until the node is uncordoned.
+        lasts: Span,
+    },
     /// Spot nodes (all nodes except the first) accept no new pods for this duration.
     SoldOut(Span),
     /// Like `SoldOut`, but the pods on the spot nodes are also preempted.
@@ -528,6 +535,7 @@ impl Event {
             Self::Gated(_) => Kind::Gated,
             Self::Queue { .. } => Kind::Queue,
             Self::ShortLives { .. } => Kind::ShortLives,
+            Self::NodeDrain { .. } => Kind::NodeDrain,
             Self::SoldOut(_) => Kind::SoldOut,
             Self::SpotWave(_) => Kind::SpotWave,
             Self::Outgrown { .. } => Kind::Outgrown,

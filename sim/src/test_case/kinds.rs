@@ -209,6 +209,8 @@ kinds! {
     LabelsReplaced = "labels-replaced",
     /// All pods and claims lose their owner, as in a restore, until the driver adds it again.
     OwnersDropped = "owners-dropped",
+    /// A node is cordoned for a while, and its pods are labeled as displaced.
+    NodeDrain = "node-drain",
 }
 
 impl fmt::Display for Kind {

@@ -41,7 +41,7 @@ fn size(seed: u64) -> Size {
 fn generate_case(bug: &Bug, seed: u64) -> TestCase {
     // Only its own fault mix has self-reporting workers.
     let mix = match &*bug.spec.rule {
-        "WORK" => Mix::Workers,
+        "WORK" | "SERVICE" | "MOVE" => Mix::Workers,
         _ => Mix::Swarm,
     };
     generate::test_case(seed, Some(size(seed)), &mix)

@@ -47,6 +47,10 @@ impl Executor {
             && (self.ready_since().is_none() || unregistered)
     }
 
+    pub fn is_pod_ready(&self) -> bool {
+        self.ready_since().is_some()
+    }
+
     fn ready_since(&self) -> Option<Time> {
         self.seen()?.ready_since.map(Time::from)
     }

@@ -24,8 +24,12 @@ pub(crate) struct ServiceWorker {
     pub heard: Option<(Time, bool)>,
     /// Whether the current process has reported `drained`.
     pub is_drained: bool,
+    /// Whether the drain has ended without a confirmation.
+    pub has_timed_out: bool,
     /// When the drain began, for the case that the delete is canceled.
     pub notified_at: Option<Stamp>,
+    /// When the pod was last seen to become displaced (MOVE).
+    pub displaced_at: Option<Time>,
 }
 
 impl Executor {
@@ -43,6 +47,11 @@ impl Executor {
         self.worker().service.view.stopped == Stopped::Worker
     }
 
+    /// Returns whether the pod has to leave its node (MOVE).
+    pub fn is_displaced(&self) -> bool {
+        self.worker().service.view.displaced
+    }
+
     /// Applies a newer observation of the pod.
     pub fn observe_worker(&mut self, now: Time, mut view: WorkerView) {
         let before = self.worker().service.view;
@@ -55,6 +64,9 @@ impl Executor {
             self.with_extra(|extra| {
                 let worker = &mut extra.worker;
                 worker.service.view = view;
+                if view.displaced && !before.displaced {
+                    worker.service.displaced_at = Some(now);
+                }
                 if has_restarted {
                     worker.sequence = 0;
                     (worker.service.restarted_at, worker.service.is_drained) = (Some(now), false);
