@@ -169,7 +169,7 @@ fn explain_group(name: &str, group: &GroupView, now: Span, history: &History) ->
         let (busy, idle) = (group.busy, group.idle);
         let _ = writeln!(
             text,
-            "  {busy} busy, {idle} idle: a lower target removes only idle workers."
+            "  {busy} busy, {idle} idle: a lower target removes idle workers first."
         );
     }
     let mut failures_reported = false;

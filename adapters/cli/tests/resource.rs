@@ -139,6 +139,39 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: tasks}, max
     let spec = json!({"scaleTargetRef": target, "maxReplicas": 40});
     assert_eq!(scaler["spec"], spec);
     assert_eq!(evenkeel("validate -", &text).0, 0);
+
+    // `kubectl get` prints several objects as a List.
+    let as_list = |text| {
+        let items = evenkeel_import::documents(text, "").expect("YAML");
+        json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string()
+    };
+    assert_eq!(evenkeel("import - --resource", &as_list(input)).1, text);
+    assert_eq!(evenkeel("validate -", &as_list(&text)).0, 0);
+}
+
+#[test]
+fn import_adapts_what_works_only_in_a_deployment() {
+    let spread = "topologySpreadConstraints: [{maxSkew: 1, topologyKey: zone, \
+        whenUnsatisfiable: ScheduleAnyway, matchLabelKeys: [pod-template-hash]}]";
+    let env = "env: [{name: A, value: a}, {name: B, value: b}, {name: A, value: c}]}";
+    let input = DEPLOYMENT.replace("restartPolicy: Always", spread);
+    let input = input.replace("'worker:1'}", &format!("'worker:1', {env}"));
+    let (code, text, errors) = evenkeel("import - --resource", &input);
+    assert_eq!((code, &*errors), (0, ""));
+    let fleet: Value = evenkeel::file::from_yaml(&text, "").expect("YAML");
+    let pod = &fleet["spec"]["template"]["spec"];
+    let keys = &pod["topologySpreadConstraints"][0]["matchLabelKeys"];
+    assert_eq!(*keys, json!(["evenkeel.dev/template"]));
+    let env = json!([{"name": "B", "value": "b"}, {"name": "A", "value": "c"}]);
+    assert_eq!(pod["containers"][0]["env"], env);
+    let (code, _, errors) = evenkeel(
+        "import - --resource",
+        &input.replace("value: b", "value: $(A)"),
+    );
+    assert!(
+        code == 1 && errors.contains("already in this list"),
+        "{errors}"
+    );
 }
 
 #[test]
@@ -160,6 +193,12 @@ spec:
         ("1h30m", "soon", "spec.busyTimeout"),
         ("25%", "half", "spec.roll.maxSurge"),
         ("roll", "rol", "spec.rol: unknown field"),
+        ("roll", "strategy", "use roll.maxSurge"),
+        (
+            "command: [work]",
+            "env: [{name: A}, {name: A}]",
+            "env[1]: \"A\" is already",
+        ),
     ] {
         let (code, _, errors) = evenkeel("validate -", &valid.replace(right, wrong));
         assert_eq!(code, 2, "{wrong}");

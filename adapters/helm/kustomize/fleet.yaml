@@ -22,6 +22,10 @@ nameReference:
   version: v1
   fieldSpecs:
   - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/serviceAccountName}
+- kind: PriorityClass
+  group: scheduling.k8s.io
+  fieldSpecs:
+  - {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/priorityClassName}
 - kind: PersistentVolumeClaim
   version: v1
   fieldSpecs:
@@ -33,6 +37,11 @@ nameReference:
   - {kind: ScaledObject, path: spec/scaleTargetRef/name}
 commonLabels:
 - {group: evenkeel.dev, kind: Fleet, path: spec/template/metadata/labels, create: true}
+- {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/affinity/podAffinity/requiredDuringSchedulingIgnoredDuringExecution/labelSelector/matchLabels}
+- {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/affinity/podAffinity/preferredDuringSchedulingIgnoredDuringExecution/podAffinityTerm/labelSelector/matchLabels}
+- {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution/labelSelector/matchLabels}
+- {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution/podAffinityTerm/labelSelector/matchLabels}
+- {group: evenkeel.dev, kind: Fleet, path: spec/template/spec/topologySpreadConstraints/labelSelector/matchLabels}
 templateLabels:
 - {group: evenkeel.dev, kind: Fleet, path: spec/template/metadata/labels, create: true}
 commonAnnotations:

@@ -148,7 +148,7 @@ fn from_documents(documents: Vec<Value>, name: &str) -> Result<Content, ImportEr
 }
 
 /// Replaces each `List`, which `kubectl get` prints for multiple objects, with its items.
-fn unwrap_lists(documents: Vec<Value>, rest: &mut Omissions) -> Vec<Value> {
+pub fn unwrap_lists(documents: Vec<Value>, rest: &mut Omissions) -> Vec<Value> {
     let mut objects = Vec::new();
     for document in documents {
         if !object::kind_of(&document).is_some_and(|kind| kind.ends_with("List")) {

@@ -148,12 +148,16 @@ pub fn import_as_resource(
     Ok(generated.with_input_warnings(warnings))
 }
 
-/// Returns the objects of a Kubernetes manifest.
+/// Returns the objects of a Kubernetes manifest, including the items of a `List`.
 ///
 /// # Errors
 /// The text is not valid YAML or JSON.
 pub fn documents(text: &str, name: &str) -> Result<Vec<Value>, file::FileError> {
-    manifest::parse(text, name, &mut Vec::new())
+    let documents = manifest::parse(text, name, &mut Vec::new())?;
+    Ok(content::unwrap_lists(
+        documents,
+        &mut input::Omissions::default(),
+    ))
 }
 
 /// Like [`import`], but accepts only Spark applications. With `keep_ramp`, the fleet creates

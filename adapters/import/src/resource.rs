@@ -6,12 +6,13 @@ use crate::spark::{
     document::{Document, path},
 };
 use evenkeel::{
-    api::waits::one_line,
+    api::{labels, waits::one_line},
     file,
-    operator::{GROUP, spec_from_file},
+    operator::{GROUP, spec_from_file, validate},
     template::object,
 };
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 
 /// The annotations that describe the original object's own history.
 const OWN_ANNOTATIONS: [&str; 2] = [
@@ -49,6 +50,21 @@ pub fn convert(
         let origin = line.and_then(|line| line.split_once("  # "));
         let item = origin.map_or(key, |(_, origin)| origin.to_owned());
         unsupported.push((item, "a Fleet has no such setting".to_owned()));
+    }
+    adapt_template(&mut spec["template"]);
+    let checked = json!({"metadata": {"name": fleet["fleet"]}, "spec": spec});
+    unsupported.extend(
+        validate(&checked)
+            .err()
+            .map(|error| ("the Fleet is invalid".to_owned(), error)),
+    );
+    let old_name = workload["metadata"]["name"].as_str();
+    if let Some(old_name) = old_name.filter(|old| fleet["fleet"] != *old) {
+        let reason = format!(
+            "a Fleet's name is a DNS label of at most 40 characters, so it is {}",
+            fleet["fleet"]
+        );
+        unsupported.push((format!("the name {}", one_line(old_name)), reason));
     }
     let mut document = Document::default();
     let mut metadata = portable_metadata(workload);
@@ -98,6 +114,36 @@ fn copy_deployment_fields(deployment: &Value, spec: &mut Value) {
         Some("Recreate") => (json!(0), json!("100%")),
         _ => (limit("maxSurge"), limit("maxUnavailable")),
     };
+}
+
+/// Rewrites what works only in a Deployment's template: the label of its ReplicaSets, and variables
+/// that are defined again.
+fn adapt_template(value: &mut Value) {
+    for item in value.as_array_mut().into_iter().flatten() {
+        adapt_template(item);
+    }
+    for (key, value) in value.as_object_mut().into_iter().flatten() {
+        match (&**key, value) {
+            ("matchLabelKeys" | "mismatchLabelKeys", Value::Array(keys)) => {
+                for key in keys.iter_mut().filter(|key| *key == "pod-template-hash") {
+                    *key = labels::TEMPLATE.into();
+                }
+            }
+            ("env", Value::Array(variables)) => drop_overridden(variables),
+            (_, value) => adapt_template(value),
+        }
+    }
+}
+
+/// Removes each definition that a later one replaces, unless a value may refer to it.
+fn drop_overridden(variables: &mut Vec<Value>) {
+    let (text, mut names) = (json!(variables).to_string(), BTreeSet::new());
+    variables.reverse();
+    variables.retain(|variable| {
+        let name = variable["name"].as_str().unwrap_or_default();
+        names.insert(name.to_owned()) || text.contains(&format!("$({name})"))
+    });
+    variables.reverse();
 }
 
 /// Returns an object's metadata without the fields that the cluster has added.

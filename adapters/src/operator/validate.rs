@@ -3,6 +3,7 @@
 use super::{budget::check_size, crd::spec_schema, settings::Spec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// Returns whether a document is a Fleet.
 #[must_use]
@@ -16,7 +17,9 @@ pub fn is_fleet(document: &Value) -> bool {
 /// # Errors
 /// The message names the first invalid field, and its problem.
 pub fn validate(fleet: &Value) -> Result<(), String> {
-    let spec = &fleet["spec"];
+    let mut spec = fleet["spec"].clone();
+    prune_nulls(&mut spec);
+    let spec = &spec;
     if spec["template"].is_null() {
         return Err("spec.template: required field is missing".to_owned());
     }
@@ -32,7 +35,31 @@ pub fn validate(fleet: &Value) -> Result<(), String> {
     check_fields(spec, &spec_schema(), "spec")
 }
 
-/// Fails for the first field that the schema does not have, or that has another type.
+/// Removes the fields that the API server would drop.
+fn prune_nulls(value: &mut Value) {
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(prune_nulls),
+        Value::Object(fields) => {
+            fields.retain(|_, value| !value.is_null());
+            fields.values_mut().for_each(prune_nulls);
+        }
+        _ => {}
+    }
+}
+
+/// Describes a field that the schema does not have. People copy some from Deployments.
+fn unknown_field(path: &str) -> String {
+    let hint = match path {
+        "spec.strategy" => "; use roll.maxSurge and roll.maxUnavailable",
+        "spec.progressDeadlineSeconds" => "; use roll.progressTimeout",
+        "spec.selector" | "spec.revisionHistoryLimit" => "; remove it, because a Fleet needs none",
+        _ => "",
+    };
+    format!("{path}: unknown field{hint}")
+}
+
+/// Fails for the first field that the schema does not have, that has another type, or that repeats
+/// the key of a list.
 fn check_fields(value: &Value, schema: &Value, path: &str) -> Result<(), String> {
     let (has_type, expected) = match schema["type"].as_str() {
         Some("integer") => (value.is_i64(), "a whole number, without quotes"),
@@ -44,7 +71,16 @@ fn check_fields(value: &Value, schema: &Value, path: &str) -> Result<(), String>
     if !has_type && !value.is_null() {
         return Err(format!("{path}: expected {expected}"));
     }
+    let (key, mut keys) = (
+        schema["x-kubernetes-list-map-keys"][0].as_str(),
+        BTreeSet::new(),
+    );
     for (index, item) in value.as_array().into_iter().flatten().enumerate() {
+        if let Some(key) = key.and_then(|key| item[key].as_str())
+            && !keys.insert(key)
+        {
+            return Err(format!("{path}[{index}]: {key:?} is already in this list"));
+        }
         check_fields(item, &schema["items"], &format!("{path}[{index}]"))?;
     }
     let Some((fields, known)) = value.as_object().zip(schema["properties"].as_object()) else {
@@ -52,9 +88,7 @@ fn check_fields(value: &Value, schema: &Value, path: &str) -> Result<(), String>
     };
     fields.iter().try_for_each(|(name, value)| {
         let path = format!("{path}.{name}");
-        let schema = known
-            .get(name)
-            .ok_or_else(|| format!("{path}: unknown field"))?;
+        let schema = known.get(name).ok_or_else(|| unknown_field(&path))?;
         check_fields(value, schema, &path)
     })
 }
