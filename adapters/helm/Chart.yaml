@@ -1,6 +1,6 @@
 apiVersion: v2
 name: evenkeel
-description: Runs Fleets, sets of worker pods whose scale-in and rollouts remove only idle workers
+description: Runs Fleets, sets of worker pods whose scale-in and rollouts let busy workers finish their tasks
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -13,6 +13,10 @@ allNamespaces: false
 # They are kept on uninstall, because other releases need them, and deleting the resource would delete all workers.
 clusterResources: true
 
+# Whether Fleets may set surviveDrains. The operator may then watch all nodes and write PodDisruptionBudgets, with which any Fleet's
+# owner can block the drain of a node. Before you turn this off again, remove the field from all Fleets.
+surviveDrains: false
+
 # The URL at which workers reach the operator, if not at the chart's Service. Running workers keep the URL that they started with.
 advertise: ""
 

@@ -61,12 +61,59 @@ spec:
                 minimum: 0.0
                 type: integer
               probe:
-                description: "For workers that cannot report: an HTTP endpoint that responds with the text busy or idle. It is polled every 5 seconds. No response counts as busy."
+                description: "For workers that cannot report: an HTTP endpoint that shows whether the worker is busy, by default with the text busy or idle. It is polled every 5 seconds. No response, or one that cannot be interpreted, counts as busy."
                 properties:
                   path:
                     default: /
                     description: "The path to request."
                     pattern: "^/"
+                    type: string
+                  drain:
+                    description: "A request that makes the program take no more tasks. A chosen worker is deleted only if it is idle after this request has succeeded."
+                    properties:
+                      path:
+                        description: "The path to request."
+                        pattern: "^/"
+                        type: string
+                      method:
+                        description: "Default: POST."
+                        enum:
+                        - GET
+                        - POST
+                        - PUT
+                        type: string
+                      port:
+                        maximum: 65535.0
+                        description: "The pod's port. Default: that of the probe."
+                        minimum: 1.0
+                        type: integer
+                    required:
+                    - path
+                    type: object
+                  httpHeaders:
+                    description: "Headers for the probe and the drain request."
+                    items:
+                      properties:
+                        name:
+                          description: "The header's name."
+                          type: string
+                        value:
+                          description: "Its value."
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    type: array
+                  idleValues:
+                    description: "The texts or JSON values that mean idle, instead of the default ones. All others mean busy."
+                    items:
+                      type: string
+                    type: array
+                  json:
+                    description: "A path in a JSON response, such as value.node.slots[*].session. The worker is idle if every value there is null, false, 0, empty, or the word idle."
+                    type: string
+                  metric:
+                    description: "A Prometheus metric with optional labels, such as tasks{state=\"running\"}. The worker is idle if every matching sample is 0."
                     type: string
                   port:
                     maximum: 65535.0
@@ -126,6 +173,9 @@ spec:
                 description: "A scheduled pod that neither runs nor registers within this time is a startup failure. Takes a duration (90s, 1h30m), not 0, or never. Default: never."
                 pattern: "^(never|0+|([0-9]+(ms|s|m|h))+)$"
                 type: string
+              surviveDrains:
+                description: "Whether a node's drain waits while its workers are replaced and finish their tasks. Node autoscalers then don't consolidate their nodes. Needs the chart's value surviveDrains. Default: false."
+                type: boolean
               template:
                 description: "The pod template, as in a Deployment. A change starts a rollout. With restartPolicy: Never, a worker that exits is replaced by a new pod."
                 properties:
@@ -3540,7 +3590,7 @@ spec:
                       description: "True or False."
                       type: string
                     type:
-                      description: "Ready, Reconciling, Stalled or Reporting."
+                      description: "Ready, Reconciling, Stalled, Reporting, DrainProtection or DelayingDrain."
                       type: string
                   required:
                   - status
@@ -3562,12 +3612,59 @@ spec:
                 type: string
               probedTemplates:
                 additionalProperties:
-                  description: "For workers that cannot report: an HTTP endpoint that responds with the text busy or idle. It is polled every 5 seconds. No response counts as busy."
+                  description: "For workers that cannot report: an HTTP endpoint that shows whether the worker is busy, by default with the text busy or idle. It is polled every 5 seconds. No response, or one that cannot be interpreted, counts as busy."
                   properties:
                     path:
                       default: /
                       description: "The path to request."
                       pattern: "^/"
+                      type: string
+                    drain:
+                      description: "A request that makes the program take no more tasks. A chosen worker is deleted only if it is idle after this request has succeeded."
+                      properties:
+                        path:
+                          description: "The path to request."
+                          pattern: "^/"
+                          type: string
+                        method:
+                          description: "Default: POST."
+                          enum:
+                          - GET
+                          - POST
+                          - PUT
+                          type: string
+                        port:
+                          maximum: 65535.0
+                          description: "The pod's port. Default: that of the probe."
+                          minimum: 1.0
+                          type: integer
+                      required:
+                      - path
+                      type: object
+                    httpHeaders:
+                      description: "Headers for the probe and the drain request."
+                      items:
+                        properties:
+                          name:
+                            description: "The header's name."
+                            type: string
+                          value:
+                            description: "Its value."
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      type: array
+                    idleValues:
+                      description: "The texts or JSON values that mean idle, instead of the default ones. All others mean busy."
+                      items:
+                        type: string
+                      type: array
+                    json:
+                      description: "A path in a JSON response, such as value.node.slots[*].session. The worker is idle if every value there is null, false, 0, empty, or the word idle."
+                      type: string
+                    metric:
+                      description: "A Prometheus metric with optional labels, such as tasks{state=\"running\"}. The worker is idle if every matching sample is 0."
                       type: string
                     port:
                       maximum: 65535.0

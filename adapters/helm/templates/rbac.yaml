@@ -4,7 +4,12 @@ kind: ServiceAccount
 metadata:
   name: evenkeel-operator
   namespace: {{ .Release.Namespace | quote }}
-{{- range $role := list (list $kind "evenkeel-operator" "fleet-rules") (list "Role" "evenkeel-operator-secret" "secret-rules") }}
+{{- $roles := list (list $kind "evenkeel-operator" "fleet-rules") (list "Role" "evenkeel-operator-secret" "secret-rules") }}
+{{- if .Values.surviveDrains }}
+{{- $roles = append $roles (list $kind "evenkeel-operator-budgets" "budget-rules") }}
+{{- $roles = append $roles (list "ClusterRole" (printf "evenkeel-operator-nodes-%s" .Release.Namespace) "node-rules") }}
+{{- end }}
+{{- range $role := $roles }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ index $role 0 }}

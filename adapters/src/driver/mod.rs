@@ -177,7 +177,7 @@ impl Driver {
         let random_seed = is_kube.then(|| RandomState::new().hash_one(std::process::id()));
         config.seed = options.seed.or(random_seed).unwrap_or(config.seed);
         let reviewer = backend.token_reviewer();
-        let fleet = ReportedFleet::start(settings, backend, |mut builder| {
+        let fleet = ReportedFleet::start(settings, backend, str::to_owned, |mut builder| {
             if let Some((listener, url)) = listener.as_ref().zip(advertised) {
                 builder = listener.pass_credentials(builder.url(url));
             }

@@ -26,10 +26,12 @@ pub(crate) enum Report {
 }
 
 impl ReportedFleet {
-    /// Starts the fleet that `settings` describes. `configure` adds what is not in a fleet file.
+    /// Starts the fleet that `settings` describes. `wording` rewrites its Events, and `configure`
+    /// adds what is not in a fleet file.
     pub fn start(
         settings: &Settings,
         backend: Backend,
+        #[cfg_attr(not(feature = "kube"), allow(unused_variables))] wording: fn(&str) -> String,
         configure: impl FnOnce(FleetBuilder) -> FleetBuilder,
     ) -> Result<Self, StartError> {
         let builder = settings.builder().owner(backend.owner.clone());
@@ -40,11 +42,12 @@ impl ReportedFleet {
                 .kube
                 .filter(|_| settings.keys.config.events)
                 .map(|kube| {
-                    Reporter::start(
+                    Reporter::with_wording(
                         kube,
                         backend.owner,
                         &running.handle,
                         EventIntervals::default(),
+                        wording,
                     )
                 }),
             running,

@@ -3,6 +3,7 @@
 use super::{
     Context,
     credentials::Credentials,
+    drains::Drains,
     history,
     hooks::Hooks,
     incidents::Incidents,
@@ -11,6 +12,7 @@ use super::{
     settings::{GROUP, Spec},
     state_label::{StateLabels, Templates},
     status::{Observation, Status},
+    wording::in_fleet_terms,
     workers::Workers,
 };
 use crate::{
@@ -22,7 +24,12 @@ use crate::{
     shell::Identity,
     template,
 };
-use evenkeel_core::{ExecutorState, Snapshot, observed::RecordedState, plan::Class};
+use evenkeel_core::{
+    ExecutorState, Snapshot,
+    observed::{RecordedState, Stopped},
+    plan::Class,
+};
+use serde_json::json;
 use std::{
     collections::BTreeSet,
     hash::{BuildHasher, RandomState},
@@ -38,6 +45,7 @@ const LIST_TIMEOUT: Duration = Duration::from_secs(30);
 pub(super) struct Controller {
     pub fleet: ReportedFleet,
     pub workers: Workers,
+    pub drains: Drains,
     spec: Spec,
     hooks: Arc<Hooks>,
     labels: StateLabels,
@@ -62,6 +70,7 @@ impl Controller {
             context: context.clone(),
             fleet: fleet.key(),
         };
+        let drains = Drains::new(pods.clone(), json!(owner), stored.may_have_budget());
         let hooks = Arc::new(Hooks {
             credentials: Credentials::new(pods.clone(), &key),
             probed: Mutex::default(),
@@ -85,7 +94,7 @@ impl Controller {
         if let Some(template) = &spec.previous_template {
             previous.also(GROUP, template.clone());
         }
-        let started = ReportedFleet::start(&spec.settings, backend, |builder| {
+        let started = ReportedFleet::start(&spec.settings, backend, in_fleet_terms, |builder| {
             let builder = builder
                 .templates(previous)
                 .metrics_namespace(namespace)
@@ -108,6 +117,7 @@ impl Controller {
         let mut controller = Self {
             workers: Workers::new(handle.clone(), endpoint, sources),
             fleet: started,
+            drains,
             spec,
             hooks,
             labels: StateLabels::default(),
@@ -123,9 +133,10 @@ impl Controller {
         self.fleet.handle()
     }
 
-    pub fn on_event(&mut self, event: &Event) {
-        self.workers.on_event(event);
+    /// Returns whether the next poll should happen at once.
+    pub fn on_event(&mut self, event: &Event) -> bool {
         self.incidents.on_event(event);
+        self.workers.on_event(event)
     }
 
     /// Returns whether the controller cannot switch to `spec` while it runs. Removing the probe is
@@ -213,6 +224,7 @@ impl Controller {
         }
         self.repair_tokens(&snapshot).await;
         let mut events = self.incidents.poll(&self.hooks.pods, &snapshot).await;
+        events.extend(self.drains.poll(&self.spec, &snapshot).await);
         events.extend(self.hooks.credentials.take_exposure().map(|refusal| {
             let note =
                 format!("new pods contain their tokens, because Secrets are refused: {refusal}");
@@ -239,7 +251,7 @@ impl Controller {
         true
     }
 
-    /// Creates the missing Secrets of pending pods, and replaces a pod whose Secret is refused.
+    /// Creates the missing Secrets of pending pods, and replaces a pod whose Secret is refused or gone.
     async fn repair_tokens(&self, snapshot: &Snapshot) {
         let credentials = &self.hooks.credentials;
         credentials.retain(|id| snapshot.executor(*id).is_some());
@@ -250,6 +262,11 @@ impl Controller {
                 && !credentials.repair_token(id, uid).await
             {
                 let _ = self.handle().kill([id]);
+            }
+            let is_waiting = worker.class() == Some(Class::Pending) && worker.node().is_some()
+                || worker.worker().stopped != Stopped::None;
+            if is_waiting && worker.counts() && credentials.has_lost_token(id).await {
+                let _ = self.handle().release([id]);
             }
         }
     }
@@ -267,6 +284,7 @@ impl Controller {
             has_reported: has_reported || self.workers.sources.reporting.contains(&template),
             sources: self.workers.sources.clone(),
             probe_error: self.workers.probe_error(),
+            drains: self.drains.status.clone(),
             refused: self
                 .workers
                 .endpoint

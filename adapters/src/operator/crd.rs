@@ -49,15 +49,45 @@ fn schemaless(description: &str) -> Value {
     json!({"type": "object", "description": description, "x-kubernetes-preserve-unknown-fields": true})
 }
 
+fn port_schema(description: &str) -> Value {
+    json!({"type": "integer", "minimum": 1, "maximum": 65535, "description": description})
+}
+
 fn probe_schema() -> Value {
+    let header = json!({
+        "type": "object",
+        "required": ["name"],
+        "properties": {"name": field("string", "The header's name."), "value": field("string", "Its value.")},
+    });
     json!({
         "type": "object",
-        "description": "For workers that cannot report: an HTTP endpoint that responds with the \
-            text busy or idle. It is polled every 5 seconds. No response counts as busy.",
+        "description": "For workers that cannot report: an HTTP endpoint that shows whether the worker \
+            is busy, by default with the text busy or idle. It is polled every 5 seconds. No response, \
+            or one that cannot be interpreted, counts as busy.",
         "required": ["port"],
         "properties": {
-            "port": {"type": "integer", "minimum": 1, "maximum": 65535, "description": "The pod's port."},
+            "port": port_schema("The pod's port."),
             "path": {"type": "string", "pattern": "^/", "default": "/", "description": "The path to request."},
+            "httpHeaders": {"type": "array", "items": header, "description": "Headers for the probe and the drain request."},
+            "json": field("string", "A path in a JSON response, such as value.node.slots[*].session. The \
+                worker is idle if every value there is null, false, 0, empty, or the word idle."),
+            "metric": field("string", "A Prometheus metric with optional labels, such as \
+                tasks{state=\"running\"}. The worker is idle if every matching sample is 0."),
+            "idleValues": {
+                "type": "array", "items": {"type": "string"},
+                "description": "The texts or JSON values that mean idle, instead of the default ones. All others mean busy.",
+            },
+            "drain": {
+                "type": "object",
+                "description": "A request that makes the program take no more tasks. A chosen worker is \
+                    deleted only if it is idle after this request has succeeded.",
+                "required": ["path"],
+                "properties": {
+                    "path": {"type": "string", "pattern": "^/", "description": "The path to request."},
+                    "port": port_schema("The pod's port. Default: that of the probe."),
+                    "method": {"type": "string", "enum": ["GET", "POST", "PUT"], "description": "Default: POST."},
+                },
+            },
         },
     })
 }
@@ -109,6 +139,9 @@ pub(super) fn spec_schema() -> Value {
             },
             "probe": probe_schema(),
             "roll": roll_schema(),
+            "surviveDrains": field("boolean", "Whether a node's drain waits while its workers are replaced \
+                and finish their tasks. Node autoscalers then don't consolidate their nodes. Needs the \
+                chart's value surviveDrains. Default: false."),
         },
     });
     for setting in settings().filter(|setting| !setting.is_amount()) {
@@ -148,7 +181,7 @@ fn status_schema() -> Value {
         "type": "object",
         "required": ["type", "status"],
         "properties": {
-            "type": field("string", "Ready, Reconciling, Stalled or Reporting."),
+            "type": field("string", "Ready, Reconciling, Stalled, Reporting, DrainProtection or DelayingDrain."),
             "status": field("string", "True or False."),
             "reason": field("string", "The cause, as one word."),
             "message": field("string", "The cause, as text."),

@@ -34,6 +34,8 @@ pub(super) struct Credentials {
     exposure: Mutex<Option<String>>,
     /// The workers whose Secret exists, or that need none.
     stored: Mutex<BTreeSet<ExecutorId>>,
+    /// When each worker that cannot start is next checked for a lost Secret.
+    next_checks: Mutex<BTreeMap<ExecutorId, Instant>>,
     /// The digests that were read from pods. `None` means that a pod has no token.
     digests: AsyncMutex<BTreeMap<ExecutorId, Option<String>>>,
 }
@@ -67,6 +69,7 @@ impl Credentials {
             permission: AsyncMutex::default(),
             exposure: Mutex::default(),
             stored: Mutex::default(),
+            next_checks: Mutex::default(),
             digests: AsyncMutex::default(),
         }
     }
@@ -129,6 +132,29 @@ impl Credentials {
         self.store_token(id, uid).await
     }
 
+    /// Returns whether a container of the pod cannot start because its token's Secret is gone. Each pod
+    /// is read at most once per [`CHECK_INTERVAL`], and only after it has waited for half of that.
+    pub async fn has_lost_token(&self, id: ExecutorId) -> bool {
+        {
+            let (now, mut checks) = (Instant::now(), lock(&self.next_checks));
+            let next = checks.entry(id).or_insert(now + CHECK_INTERVAL / 2);
+            if now < *next {
+                return false;
+            }
+            *next = now + CHECK_INTERVAL;
+        }
+        let pod = self.pods.get(id).await.unwrap_or_default();
+        let missing = format!("secret \"{}-", self.pods.name(id));
+        let lists = ["initContainerStatuses", "containerStatuses"].into_iter();
+        let mut statuses = lists
+            .filter_map(|list| pod["status"][list].as_array())
+            .flatten();
+        statuses.any(|status| {
+            let message = status["state"]["waiting"]["message"].as_str();
+            message.is_some_and(|it| it.starts_with(&missing) && it.ends_with("not found"))
+        })
+    }
+
     /// Returns whether `token` is the one that the worker's pod was created with.
     pub async fn verify(&self, id: ExecutorId, token: &[u8]) -> Result<bool, ObjectError> {
         let mut digests = self.digests.lock().await;
@@ -143,6 +169,7 @@ impl Credentials {
     /// Forgets the workers for which `exists` is false.
     pub fn retain(&self, exists: impl Fn(&ExecutorId) -> bool) {
         lock(&self.stored).retain(&exists);
+        lock(&self.next_checks).retain(|id, _| exists(id));
         if let Ok(mut digests) = self.digests.try_lock() {
             digests.retain(|id, _| exists(id));
         }

@@ -6,6 +6,7 @@ use crate::{Event, api::labels, json::variant_name};
 use evenkeel_core::{
     ExecutorId, Snapshot,
     output::{Cause, Notice},
+    service::BUSY_TIMEOUT,
 };
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -20,6 +21,8 @@ pub(super) struct Incidents {
     restarts: BTreeMap<ExecutorId, u32>,
     /// The workers that have failed since, each with a description.
     failures: Vec<(ExecutorId, String)>,
+    /// The workers that have been deleted during a task since.
+    timed_out: Vec<ExecutorId>,
     /// The workers that another client has deleted or detached since.
     removed: Vec<ExecutorId>,
 }
@@ -35,13 +38,18 @@ impl Incidents {
             return;
         };
         // The reporter writes the Events about rejected pods.
-        let has_failed = cause.is_failure() && !matches!(cause, Cause::CreateRejected { .. });
+        let has_failed = cause.is_failure() && !matches!(cause, Cause::CreateRejected { .. })
+            || *cause == Cause::Evicted && evidence.reason.is_some();
         if *cause == Cause::DeletedByOther && evidence.phase.is_none() {
             self.removed.push(*executor);
+        } else if evidence.reason.as_deref() == Some(BUSY_TIMEOUT) {
+            self.timed_out.push(*executor);
         } else if has_failed && self.failures.len() < MAX_EVENTS {
-            let code = evidence.exit_code.map(|code| format!(", exit code {code}"));
-            let description = variant_name(cause) + &code.unwrap_or_default();
-            self.failures.push((*executor, description));
+            let code = evidence.exit_code.map(|code| format!("exit code {code}"));
+            let reason = evidence.reason.as_ref().map(ToString::to_string);
+            let parts = [Some(variant_name(cause)), reason, code].into_iter();
+            let parts: Vec<_> = parts.flatten().collect();
+            self.failures.push((*executor, parts.join(", ")));
         }
     }
 
@@ -58,6 +66,11 @@ impl Incidents {
             ("WorkerFailed", note)
         };
         let mut events: Vec<_> = self.failures.drain(..).map(failure).collect();
+        events.extend(self.timed_out.drain(..).map(|id| {
+            let pod = pods.name(id);
+            let note = format!("pod {pod} was deleted, because its tasks outlasted busyTimeout");
+            (BUSY_TIMEOUT, note)
+        }));
         let before = std::mem::take(&mut self.restarts);
         let mut restarted = Vec::new();
         for (id, worker) in snapshot.executors() {

@@ -10,6 +10,7 @@ mod client;
 mod controller;
 mod crd;
 mod credentials;
+mod drains;
 mod dry_run;
 mod fleet_thread;
 mod fleets;
@@ -97,6 +98,7 @@ struct Context {
     /// The CA with which workers verify an `https` URL.
     ca: Option<watch::Receiver<String>>,
     starting: StartingSlots,
+    drains: drains::Watches,
 }
 
 /// Runs the operator in the namespace of `cluster` until `stop` resolves. Workers report to
@@ -144,6 +146,7 @@ pub async fn run(
         registry: Arc::new(Registry::new(leader.term())),
         ca: tls.as_ref().and_then(Tls::ca),
         starting: StartingSlots::new(),
+        drains: drains::Watches::new(),
     });
     let server = listener.map(|listener| worker_api::serve(listener, context.registry.clone()));
     let server = server.map(|server| thread.runtime.spawn(server));
@@ -159,6 +162,7 @@ pub async fn run(
         tokio::select! {
             () = label_own_pod => {}
             () = leader.hold() => {}
+            () = context.drains.run(&objects, scope.as_deref()) => {}
             () = fleets::run(context.clone(), &objects, scope.as_deref()) => {}
         }
     };

@@ -190,9 +190,10 @@ mod tests {
             let list = format!(r#"{{"items":[{fleet}],"metadata":{{}}}}"#);
             let list: ObjectList<Lenient> =
                 serde_json::from_str(&list).expect("the list is decoded");
-            let error = Spec::of(&list.items[0].0)
-                .err()
-                .expect("the spec is invalid");
+            let fleet = &list.items[0].0;
+            let spec = serde_json::from_str(fleet.spec.0.get()).unwrap_or_default();
+            let error = Spec::parse(&fleet.metadata, &spec).err();
+            let error = error.expect("the spec is invalid");
             assert!(error.starts_with("spec"), "{error}");
         }
     }

@@ -108,6 +108,9 @@ impl Runner {
         drop(slot);
         let _ = timeout(START_TIMEOUT, wait_until_started(&handle)).await;
         Box::pin(self.supervise(&mut controller)).await;
+        if self.updates.has_changed().is_err() {
+            controller.drains.finish().await;
+        }
         let _ = handle.shutdown(Shutdown::Leave);
         if let Ok(Err(error)) = timeout(STOP_TIMEOUT, controller.fleet.finished()).await {
             tracing::error!("{error}");
@@ -193,18 +196,22 @@ impl Runner {
                     if changed.is_err() || is_edit && !self.apply(&update, controller).await {
                         return;
                     }
-                    if !is_edit && !is_foreign_status {
+                    if is_edit {
+                        polls.reset_immediately();
+                    } else if !is_foreign_status {
                         continue;
                     }
                 }
                 report = controller.fleet.next() => match report {
-                    Some(Report::Event(event)) => controller.on_event(&event),
+                    Some(Report::Event(event)) if controller.on_event(&event) => polls.reset_immediately(),
+                    Some(Report::Event(_)) => {}
                     Some(Report::Warning(warning)) => tracing::warn!("{warning}"),
                     None => return,
                 },
                 Ok(()) = status.changed(), if !is_stale => {}
                 Ok(()) = details.changed(), if !is_stale => {}
                 () = controller.workers.next_probe() => continue,
+                () = controller.drains.nodes_changed() => polls.reset_immediately(),
                 // This also refreshes the parts of the status that change without notification: the
                 // number of busy workers, and the cluster's explanations.
                 _ = polls.tick() => self.poll(controller).await,

@@ -103,6 +103,7 @@ fn set(value: &mut Value, path: &[String], new: Value) {
 pub(super) struct Spec {
     pub settings: Settings,
     pub probe: Option<Probe>,
+    pub survives_drains: bool,
     /// The template that replaces lost outdated workers during a rollout.
     pub previous_template: Option<PodTemplate>,
 }
@@ -111,6 +112,9 @@ impl Spec {
     /// Validates a Fleet's spec. The error names the field and the problem.
     pub fn parse(metadata: &ObjectMeta, spec: &Value) -> Result<Self, String> {
         let service = parse_service(spec)?;
+        if spec["template"]["spec"]["restartPolicy"] == "OnFailure" {
+            return Err("spec.template.spec.restartPolicy: expected Always or Never".to_owned());
+        }
         // Spread the relists of many fleets over five minutes.
         let uid = metadata.uid.as_deref().unwrap_or_default();
         let spread = uid
@@ -127,6 +131,7 @@ impl Spec {
                 // These concern only pods that don't restart their containers.
                 "check_all_containers": true,
                 "backoff_first": "2s",
+                "backoff_max": "30s",
                 "quota_retry": "2s",
                 "quota_retry_max": "30s",
                 "drain_timeout": "never",
@@ -156,6 +161,7 @@ impl Spec {
         let mut spec = Self {
             settings: Settings::new(file, keys, |_| true),
             probe: probe.map(Probe::parse).transpose()?,
+            survives_drains: spec["surviveDrains"] == true,
             previous_template: None,
         };
         spec.change_service(|unset| *unset = service);

@@ -1,6 +1,7 @@
 //! Computes a Fleet's `status`. The conditions follow kstatus, which Helm and Flux use.
 
 use super::{
+    drains::{DrainStatus, NOT_PERMITTED},
     probe::Probe,
     settings::{GROUP, pascal_case},
     wording::for_fleet,
@@ -22,6 +23,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) const READY: &str = "Ready";
 pub(super) const STALLED: &str = "Stalled";
 const REPORTING: &str = "Reporting";
+const DRAIN_PROTECTION: &str = "DrainProtection";
+const DELAYING_DRAIN: &str = "DelayingDrain";
 pub(super) const INVALID_SPEC: &str = "InvalidSpec";
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -85,6 +88,7 @@ pub(super) struct Observation {
     pub has_reported: bool,
     /// A pod whose reports were recently refused.
     pub refused: Option<String>,
+    pub drains: DrainStatus,
 }
 
 /// The overall state of a Fleet.
@@ -133,6 +137,12 @@ impl Status {
     /// Returns whether version 0.1 has written this status.
     pub fn is_legacy(&self) -> bool {
         self.observed_generation > 0 && self.accepted_spec.is_empty() && !self.details.is_null()
+    }
+
+    /// Returns whether an operator may have created a PodDisruptionBudget for the Fleet.
+    pub fn may_have_budget(&self) -> bool {
+        let mut conditions = self.conditions.iter();
+        conditions.any(|it| it.r#type == DRAIN_PROTECTION && it.reason != NOT_PERMITTED)
     }
 
     /// Returns whether there are workers, and all of them are ready.
@@ -215,6 +225,17 @@ impl Status {
         let Some(observation) = observation else {
             return next;
         };
+        if let DrainStatus::On { problem, delay } = &observation.drains {
+            let (reason, message) = problem.clone().unwrap_or(("Protected", String::new()));
+            set(DRAIN_PROTECTION, problem.is_none(), reason, &message);
+            let reason = delay.as_ref().map_or("NoDrain", |_| "WorkersOnNode");
+            set(
+                DELAYING_DRAIN,
+                delay.is_some(),
+                reason,
+                delay.as_deref().unwrap_or_default(),
+            );
+        }
         if is_synced(&observation.fleet) {
             let (is_true, reason, message) = reporting(&observation);
             // Without workers, nothing shows whether they would respond to the probe.
@@ -225,6 +246,10 @@ impl Status {
                 false => set(REPORTING, is_true, reason, &message),
             }
             next.set_counts(&observation);
+        }
+        if observation.drains == DrainStatus::Off {
+            let kinds = [DRAIN_PROTECTION, DELAYING_DRAIN];
+            next.conditions.retain(|it| !kinds.contains(&&*it.r#type));
         }
         next.details = without_times(observation.fleet);
         next
@@ -279,7 +304,7 @@ fn assess(fleet: &FleetStatus) -> (Phase, String, String) {
         return (Phase::Reconciling, "Starting".to_owned(), String::new());
     };
     // Draining workers may stay for hours, so they must not hold up a deployment.
-    if is_synced(fleet) && group.ready.saturating_sub(group.outdated) >= group.desired {
+    if is_synced(fleet) && group.ready >= group.desired && group.outdated == 0 {
         let (ready, desired) = (group.ready, group.desired);
         let mut message = format!("{ready} of {desired} workers are ready");
         let mut reasons = group.reasons.iter();
@@ -353,6 +378,7 @@ mod tests {
             probe_error: None,
             has_reported: true,
             refused: None,
+            drains: DrainStatus::Off,
         })
     }
 
@@ -362,7 +388,7 @@ mod tests {
             ([2, 2, 0], None, READY, "Available"),
             ([0, 0, 0], None, READY, "Available"),
             ([2, 5, 0], Some(Unmet::Excess), READY, "Available"),
-            ([2, 3, 1], Some(Unmet::Excess), READY, "Available"),
+            ([2, 3, 1], Some(Unmet::Excess), "Reconciling", "RollingOut"),
             ([2, 2, 1], None, "Reconciling", "RollingOut"),
             ([2, 1, 0], Some(Unmet::Quota), "Reconciling", "Quota"),
             ([0, 0, 0], Some(Unmet::NoLease), "Reconciling", "NoLease"),

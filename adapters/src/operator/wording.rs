@@ -12,7 +12,7 @@ pub(super) fn for_fleet(view: &mut ReasonView) {
             "check that only one operator serves this namespace, and read its log",
         ),
         Reason::BackingOff => (
-            "pods have failed repeatedly, so their replacements are delayed",
+            "pods have failed or been rejected repeatedly, so their replacements are delayed",
             "read the Fleet's Events; a new template ends the delay",
         ),
         Reason::Quota => ("a resource quota is full", "raise it, or lower replicas"),
@@ -38,10 +38,22 @@ pub(super) fn for_fleet(view: &mut ReasonView) {
         ),
         _ => (&*view.message, &*view.remedy),
     };
-    let convert = |text| {
-        with_spec_names(text)
-            .replace("executor", "worker")
-            .replace("driver", "operator")
-    };
-    (view.message, view.remedy) = (convert(message), convert(remedy));
+    (view.message, view.remedy) = (in_fleet_terms(message), in_fleet_terms(remedy));
+}
+
+/// Replaces the terms of a fleet file in a message with those of a Fleet.
+pub(super) fn in_fleet_terms(text: &str) -> String {
+    // The cluster's messages may contain these words as parts of names.
+    let words = with_spec_names(text);
+    let words = words.split_inclusive(' ').map(|word| {
+        match word
+            .trim_end_matches([' ', ',', ';', ':', '.'])
+            .trim_end_matches("'s")
+        {
+            "executor" | "executors" => word.replace("executor", "worker"),
+            "driver" => word.replace("driver", "operator"),
+            _ => word.to_owned(),
+        }
+    });
+    words.collect()
 }

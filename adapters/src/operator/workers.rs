@@ -1,11 +1,16 @@
 //! Probes the workers that don't report themselves, and passes on what the probes find.
 
 use super::{
-    probe::{Activity, Probe},
+    probe::{Activity, Failure, Probe},
     status::Sources,
 };
 use crate::{Event, Handle, http::worker_api::Endpoint};
-use evenkeel_core::{ExecutorId, Snapshot, observed::RecordedState, output::Notice};
+use evenkeel_core::{
+    ExecutorId, Snapshot,
+    observed::{RecordedState, Stopped, WorkReport},
+    output::Notice,
+    work::WorkState,
+};
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::IpAddr,
@@ -24,10 +29,20 @@ struct Worker {
     ip: Option<IpAddr>,
     /// When its latest probe began.
     probed_at: Option<Instant>,
-    /// Whether its latest probe found it idle.
-    is_idle: bool,
+    is_being_probed: bool,
+    has_responded: bool,
+    /// The restart count of the process that has accepted the drain request.
+    drained_process: Option<u32>,
     /// Why its latest probe has failed.
     probe_error: Option<String>,
+}
+
+/// The result of one probe.
+struct Probed {
+    id: ExecutorId,
+    /// The restart count of the process that had accepted the drain request before the poll.
+    drained_process: Option<u32>,
+    result: Result<Activity, Failure>,
 }
 
 pub(super) struct Workers {
@@ -37,7 +52,7 @@ pub(super) struct Workers {
     running: BTreeMap<ExecutorId, Worker>,
     pub sources: Sources,
     /// The probes in flight.
-    probes: JoinSet<(ExecutorId, Result<Activity, String>)>,
+    probes: JoinSet<Probed>,
 }
 
 impl Workers {
@@ -51,13 +66,22 @@ impl Workers {
         }
     }
 
-    pub fn on_event(&mut self, event: &Event) {
-        if let Event::Notice(Notice::Started { executor, ip, .. }) = event {
-            let worker = Worker {
-                ip: ip.as_ref().and_then(|ip| ip.parse().ok()),
-                ..Worker::default()
-            };
-            self.running.insert(*executor, worker);
+    /// Returns whether a probed worker has been chosen for removal, and should be probed at once.
+    pub fn on_event(&mut self, event: &Event) -> bool {
+        match event {
+            Event::Notice(Notice::Started { executor, ip, .. }) => {
+                let worker = Worker {
+                    ip: ip.as_ref().and_then(|ip| ip.parse().ok()),
+                    ..Worker::default()
+                };
+                self.running.insert(*executor, worker);
+                false
+            }
+            Event::Notice(Notice::Drain { executor, .. }) => {
+                let worker = self.running.get(executor);
+                worker.is_some_and(|worker| worker.probed_at.is_some())
+            }
+            _ => false,
         }
     }
 
@@ -89,38 +113,69 @@ impl Workers {
             // latest one is the best guess, except for a pod from before there was a probe.
             let guess = latest.filter(|_| state.worker().recorded != RecordedState::Silent);
             let probe = self.sources.probed.get(&state.template()).or(guess);
-            if let Some((probe, ip)) = probe.cloned().zip(worker.ip)
-                && self.probes.len() < MAX_PROBES
-            {
-                worker.probed_at = Some(Instant::now());
-                self.probes.spawn(async move { (id, probe.poll(ip).await) });
-            }
+            let has_room = !worker.is_being_probed && self.probes.len() < MAX_PROBES;
+            let Some((probe, ip)) = probe.zip(worker.ip).filter(|_| has_room) else {
+                continue;
+            };
+            (worker.probed_at, worker.is_being_probed) = (Some(Instant::now()), true);
+            let (probe, view) = (probe.clone(), state.worker());
+            let chosen_process = state.leaves_by().map(|_| view.restarts.unwrap_or(0));
+            let needs_request =
+                chosen_process.is_some() && chosen_process != worker.drained_process;
+            // Some programs exit once they have drained, and the pod may not say which container that was.
+            let may_have_exited = chosen_process.is_some()
+                && !needs_request
+                && probe.has_drain()
+                && view.stopped != Stopped::None;
+            self.probes.spawn(async move {
+                let (drained_process, result) =
+                    if needs_request && let Err(failure) = probe.drain(ip).await {
+                        (None, Err(failure))
+                    } else {
+                        (chosen_process, probe.poll(ip).await)
+                    };
+                let result = match result {
+                    Err(failure) if may_have_exited && failure.is_connect() => Ok(Activity::Idle),
+                    result => result,
+                };
+                Probed {
+                    id,
+                    drained_process,
+                    result,
+                }
+            });
         }
     }
 
     /// Waits for a probe to finish, and passes its result on. Cancellation-safe.
     pub async fn next_probe(&mut self) {
         match self.probes.join_next().await {
-            Some(Ok((id, result))) => self.on_probed(id, result),
+            Some(Ok(probed)) => self.on_probed(probed),
             Some(Err(_)) => {}
             None => std::future::pending().await,
         }
     }
 
-    fn on_probed(&mut self, id: ExecutorId, result: Result<Activity, String>) {
-        let Some(worker) = self.running.get_mut(&id) else {
+    /// Reports on behalf of a worker. Only a poll that began after the worker was chosen confirms that
+    /// it has no task.
+    fn on_probed(&mut self, probed: Probed) {
+        let Some(worker) = self.running.get_mut(&probed.id) else {
             return;
         };
-        let was_idle = std::mem::replace(&mut worker.is_idle, result == Ok(Activity::Idle));
-        let _ = match result {
-            Ok(Activity::Idle) => self.handle.idle(id, 0),
-            Ok(Activity::Busy) => self.handle.busy(id),
-            // A single-threaded worker cannot respond during a task. One that has never responded is
-            // left alone, because `busy` would also make it available.
-            Err(_) if was_idle => self.handle.busy(id),
-            Err(_) => Ok(()),
+        (worker.is_being_probed, worker.drained_process) = (false, probed.drained_process);
+        worker.has_responded |= probed.result.is_ok();
+        worker.probe_error = probed.result.as_ref().err().map(Failure::to_string);
+        let state = match probed.result {
+            Ok(Activity::Idle) if probed.drained_process.is_some() => WorkState::Drained,
+            Ok(Activity::Idle) => WorkState::Idle,
+            // A single-threaded worker cannot respond during a task.
+            _ if worker.has_responded => WorkState::Busy,
+            // A report would also make the worker available.
+            _ => return,
         };
-        worker.probe_error = result.err();
+        let _ = self
+            .handle
+            .send_work(WorkReport::new(probed.id, state, None));
     }
 
     /// Returns why the latest probe has failed, for the oldest worker to which that applies.
@@ -157,13 +212,20 @@ mod tests {
             workers.on_event(&running.events.recv().await.expect("fleet is running"));
         }
         let ids: Vec<_> = workers.running.keys().copied().collect();
-        let failure = || Err("no response".to_owned());
+        let failure = || {
+            let (request, cause) = ("the probe".to_owned(), "no response".to_owned());
+            Err(Failure { request, cause })
+        };
         for (id, result, ready, is_idle) in [
             (ids[0], Ok(Activity::Idle), 1, true),
             (ids[0], failure(), 1, false),
             (ids[1], failure(), 1, false),
         ] {
-            workers.on_probed(id, result);
+            workers.on_probed(Probed {
+                id,
+                drained_process: None,
+                result,
+            });
             let group = &handle.fleet_status().await.groups["a"];
             assert_eq!((group.ready, group.idle), (ready, u64::from(is_idle)));
             assert_eq!(workers.probe_error().is_none(), is_idle);

@@ -29,6 +29,7 @@ use tokio::{
     task::JoinHandle,
     time::{Instant, sleep, sleep_until},
 };
+use tracing::Instrument;
 
 /// Minimum interval between status checks, because the status changes constantly during a scale-up.
 const MIN_CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -55,17 +56,30 @@ impl Reporter {
         handle: &Handle,
         pace: EventIntervals,
     ) -> Self {
+        Self::with_wording(cluster, owner, handle, pace, str::to_owned)
+    }
+
+    /// Like [`start`](Self::start), but passes each note through `wording`.
+    pub(crate) fn with_wording(
+        cluster: Arc<KubeCluster>,
+        owner: Option<OwnerReference>,
+        handle: &Handle,
+        pace: EventIntervals,
+        wording: fn(&str) -> String,
+    ) -> Self {
         let (observations, observations_rx) = watch::channel(Observations::default());
         let (warning_tx, warning_rx) = mpsc::channel(1);
-        let writer = EventWriter::new(cluster, owner, warning_tx);
-        let task = tokio::spawn(run(
+        let mut writer = EventWriter::new(cluster, owner, warning_tx);
+        writer.wording = wording;
+        let task = run(
             writer,
             handle.status(),
             handle.details(),
             observations_rx,
             handle.refusals(),
             Throttle::new(pace),
-        ));
+        );
+        let task = tokio::spawn(task.in_current_span());
         Self {
             observations,
             warning_rx,

@@ -24,9 +24,13 @@ impl Handle {
         state: WorkState,
         sequence: Option<u64>,
     ) -> Result<WorkReply, Closed> {
-        let report = WorkReport::new(executor, state, sequence);
-        self.send(Input::from(report).into())?;
+        self.send_work(WorkReport::new(executor, state, sequence))?;
         let snapshot = self.snapshot().await?;
         Ok(snapshot.work_reply(&lock(&self.desired).requests.config, executor))
+    }
+
+    /// Applies a report without waiting for the reply.
+    pub(crate) fn send_work(&self, report: WorkReport) -> Result<(), Closed> {
+        self.send(Input::from(report).into())
     }
 }

@@ -6,6 +6,7 @@
 
 mod benchmark;
 mod differential;
+mod drains;
 mod hardening;
 mod kit;
 mod upgrade;

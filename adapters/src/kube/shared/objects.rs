@@ -54,6 +54,10 @@ impl Objects {
             .await
     }
 
+    pub async fn delete(&self, path: &str) -> Result<Value, ObjectError> {
+        self.request("delete", Method::DELETE, path, None).await
+    }
+
     /// Sends a JSON patch if `patch` is an array, and a merge patch otherwise.
     pub async fn patch<T: DeserializeOwned>(
         &self,

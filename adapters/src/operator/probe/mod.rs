@@ -1,8 +1,15 @@
-//! Asks a worker that cannot report whether it is busy, with an HTTP request to its pod.
+//! Asks a worker that cannot report whether it is busy, and tells it to take no more tasks, with HTTP
+//! requests to its pod.
 
+mod answer;
+mod json;
+mod metric;
+
+use self::{json::Path, metric::Series};
 use bytes::Bytes;
-use http::{Request, Uri, header, uri::PathAndQuery};
-use http_body_util::{BodyExt, Empty, Limited};
+use futures::TryStreamExt;
+use http::{HeaderName, HeaderValue, Method, Request, Uri, header, uri::PathAndQuery};
+use http_body_util::{BodyExt, Empty};
 use hyper_util::{client::legacy::Client, rt::TokioExecutor};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -11,10 +18,12 @@ use std::{
     num::NonZeroU16,
     time::Duration,
 };
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 const TIMEOUT: Duration = Duration::from_secs(3);
-const MAX_BODY_BYTES: usize = 64;
+/// How long a task that has begun just before the drain request may take to show.
+const SETTLE_TIME: Duration = Duration::from_secs(2);
+const CANNOT_CONNECT: &str = "cannot connect";
 
 /// A worker's response to a probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,59 +32,187 @@ pub(super) enum Activity {
     Idle,
 }
 
+/// A failed request.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{request} failed: {cause}")]
+pub(super) struct Failure {
+    pub request: String,
+    pub cause: String,
+}
+
+impl Failure {
+    /// Returns whether nothing listens at the port.
+    pub fn is_connect(&self) -> bool {
+        self.cause == CANNOT_CONNECT
+    }
+}
+
 /// The `probe` of a Fleet. It has no host, so it can only reach the Fleet's own pods.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(super) struct Probe {
     port: NonZeroU16,
     #[serde(default = "root")]
     path: String,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    http_headers: Vec<Header>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    json: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    metric: Option<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    idle_values: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    drain: Option<Drain>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Header {
+    name: String,
+    #[serde(default)]
+    value: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Drain {
+    path: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    port: Option<NonZeroU16>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    method: Option<DrainMethod>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+enum DrainMethod {
+    Get,
+    Post,
+    Put,
 }
 
 fn root() -> String {
     "/".to_owned()
 }
 
+fn is_url_path(path: &str) -> bool {
+    path.starts_with('/') && path.parse::<PathAndQuery>().is_ok()
+}
+
+async fn in_time<T>(
+    request: String,
+    exchange: impl Future<Output = Result<T, String>>,
+) -> Result<T, Failure> {
+    let result = timeout(TIMEOUT, exchange).await;
+    let result = result.unwrap_or_else(|_| Err(format!("no response within {TIMEOUT:?}")));
+    result.map_err(|cause| Failure { request, cause })
+}
+
 impl Probe {
     pub fn parse(value: &Value) -> Result<Self, String> {
         let probe = Self::deserialize(value).map_err(|error| format!("spec.probe: {error}"))?;
-        if !probe.path.starts_with('/') || probe.path.parse::<PathAndQuery>().is_err() {
-            return Err("spec.probe.path: expected a URL path, such as /busy".to_owned());
-        }
+        probe
+            .check()
+            .map_err(|error| format!("spec.probe.{error}"))?;
         Ok(probe)
     }
 
-    /// Polls the pod at `ip`. Fails unless it responds with `busy` or `idle` in time. The error never
-    /// quotes the body, because more users may read a Fleet than reach its pods.
-    pub async fn poll(&self, ip: IpAddr) -> Result<Activity, String> {
-        let address = SocketAddr::new(ip, self.port.get());
-        let result = timeout(TIMEOUT, self.request(address)).await;
-        let result = result.unwrap_or_else(|_| Err(format!("no response within {TIMEOUT:?}")));
-        result.map_err(|error| format!("the probe of {address}{} failed: {error}", self.path))
+    fn check(&self) -> Result<(), &'static str> {
+        let is_header = |it: &Header| {
+            it.name.parse::<HeaderName>().is_ok() && it.value.parse::<HeaderValue>().is_ok()
+        };
+        self.json_path()?;
+        let has_metric = self.metric_selector()?.is_some();
+        if !is_url_path(&self.path) {
+            Err("path: expected a URL path, such as /busy")
+        } else if self.drain.as_ref().is_some_and(|it| !is_url_path(&it.path)) {
+            Err("drain.path: expected a URL path, such as /drain")
+        } else if !self.http_headers.iter().all(is_header) {
+            Err("httpHeaders: a name or a value has a character that HTTP does not allow")
+        } else if has_metric && (self.json.is_some() || !self.idle_values.is_empty()) {
+            Err("metric: cannot be combined with json or idleValues")
+        } else {
+            Ok(())
+        }
     }
 
-    async fn request(&self, address: SocketAddr) -> Result<Activity, String> {
+    fn json_path(&self) -> Result<Option<Path<'_>>, &'static str> {
+        let error = "json: expected a path without filters, such as value.slots[*].session";
+        let path = self.json.as_deref();
+        path.map(|path| Path::parse(path).ok_or(error)).transpose()
+    }
+
+    fn metric_selector(&self) -> Result<Option<Series<'_>>, &'static str> {
+        let error = r#"metric: expected a name with exact labels, such as tasks{state="running"}"#;
+        let metric = self.metric.as_deref();
+        metric.map(|it| Series::parse(it).ok_or(error)).transpose()
+    }
+
+    pub fn has_drain(&self) -> bool {
+        self.drain.is_some()
+    }
+
+    /// Polls the pod at `ip`. Fails unless its response shows in time whether it is busy.
+    pub async fn poll(&self, ip: IpAddr) -> Result<Activity, Failure> {
+        let address = SocketAddr::new(ip, self.port.get());
+        let exchange = async {
+            let body = self.request(Method::GET, address, &self.path).await?;
+            match (self.json_path()?, self.metric_selector()?) {
+                (Some(path), _) => answer::json(body, &path, &self.idle_values).await,
+                (_, Some(selector)) => answer::metric(body, &selector).await,
+                _ => answer::text(body, &self.idle_values).await,
+            }
+        };
+        in_time(format!("the probe of {address}{}", self.path), exchange).await
+    }
+
+    /// Sends the drain request, if there is one. A poll that finds the worker idle afterwards is final.
+    pub async fn drain(&self, ip: IpAddr) -> Result<(), Failure> {
+        let Some(drain) = &self.drain else {
+            return Ok(());
+        };
+        let address = SocketAddr::new(ip, drain.port.unwrap_or(self.port).get());
+        let method = match drain.method {
+            Some(DrainMethod::Get) => Method::GET,
+            Some(DrainMethod::Put) => Method::PUT,
+            Some(DrainMethod::Post) | None => Method::POST,
+        };
+        let request = format!("the drain request {method} {address}{}", drain.path);
+        drop(in_time(request, self.request(method, address, &drain.path)).await?);
+        sleep(SETTLE_TIME).await;
+        Ok(())
+    }
+
+    async fn request(
+        &self,
+        method: Method,
+        address: SocketAddr,
+        path: &str,
+    ) -> Result<impl answer::Body + use<>, String> {
         let uri = Uri::builder().scheme("http").authority(address.to_string());
-        let uri = uri.path_and_query(&*self.path).build();
-        let request = Request::get(uri.map_err(|error| error.to_string())?);
-        let request = request.header(header::CONNECTION, "close");
-        let request = request.body(Empty::<Bytes>::new());
+        let uri = uri.path_and_query(path).build();
+        let mut request = Request::builder()
+            .uri(uri.map_err(|error| error.to_string())?)
+            .header(header::CONNECTION, "close");
+        // Some servers refuse a POST without a length.
+        if method != Method::GET {
+            request = request.header(header::CONTENT_LENGTH, 0);
+        }
+        for Header { name, value } in &self.http_headers {
+            request = request.header(name, value);
+        }
+        let request = request.method(method).body(Empty::<Bytes>::new());
         let request = request.map_err(|error| error.to_string())?;
         let client = Client::builder(TokioExecutor::new()).build_http();
         let response = match client.request(request).await {
             Ok(response) => response,
-            Err(error) if error.is_connect() => return Err("cannot connect".to_owned()),
+            Err(error) if error.is_connect() => return Err(CANNOT_CONNECT.to_owned()),
             Err(_) => return Err("the connection broke, or does not use HTTP".to_owned()),
         };
         if !response.status().is_success() {
             return Err(format!("HTTP status {}", response.status()));
         }
-        let body = Limited::new(response.into_body(), MAX_BODY_BYTES);
-        let body = body.collect().await.map(|body| body.to_bytes());
-        match body.unwrap_or_default().trim_ascii() {
-            b"busy" => Ok(Activity::Busy),
-            b"idle" => Ok(Activity::Idle),
-            _ => Err("the body is neither `busy` nor `idle`".to_owned()),
-        }
+        let body = response.into_body().into_data_stream();
+        Ok(body.map_err(|_| "the connection broke".to_owned()))
     }
 }
 
@@ -94,7 +231,10 @@ mod tests {
             .route("/busy", get(async || "busy"))
             .route("/idle", get(async || "idle\n"))
             .route("/other", get(async || "ok"))
-            .route("/long", get(async || format!("idle{:100}", "")))
+            .route(
+                "/long",
+                get(async || "idle".to_owned() + &" ".repeat(1 << 20)),
+            )
             .route("/error", get(async || (StatusCode::BAD_GATEWAY, "idle")));
         tokio::spawn(axum::serve(listener, router).into_future());
         for (path, expected) in [
@@ -111,10 +251,17 @@ mod tests {
     }
 
     #[test]
-    fn path_must_begin_with_a_slash() {
-        for path in ["", "busy", "@host/", "/a b"] {
-            let probe = Probe::parse(&json!({"port": 80, "path": path}));
-            assert!(probe.is_err(), "{path}");
+    fn mistakes_name_their_field() {
+        let paths = ["", "busy", "@host/", "/a b"].map(|path| ("path", json!(path)));
+        let others = [
+            ("json", json!("slots[?(@.session)]")),
+            ("metric", json!("sum(tasks)")),
+            ("drain", json!({"path": "drain"})),
+            ("httpHeaders", json!([{"name": "a", "value": "b\r\nc: d"}])),
+        ];
+        for (field, value) in paths.into_iter().chain(others) {
+            let error = Probe::parse(&json!({"port": 80, field: value})).expect_err(field);
+            assert!(error.starts_with(&format!("spec.probe.{field}")), "{error}");
         }
     }
 }

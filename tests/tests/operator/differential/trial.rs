@@ -173,6 +173,9 @@ impl Trial {
         let updated = count(&self.sides[1], |pod| {
             pod.is_ready() && pod.version == version
         });
+        let outdated = count(&self.sides[1], |pod| {
+            pod.version != version && !pod.is_deleting && !pod.is_stopping
+        });
         let mut conditions = items(&deployment["status"]["conditions"]).iter();
         let is_stalled = conditions.any(|it| it["reason"] == "ProgressDeadlineExceeded");
         let is_ready = condition(&fleet, "Ready").is_some();
@@ -182,7 +185,7 @@ impl Trial {
             > Some(count(&self.sides[1], Pod::is_ready))
         {
             "counts pods that are not Ready"
-        } else if is_ready != (updated >= self.replicas) {
+        } else if is_ready != (updated >= self.replicas && outdated == 0) {
             "has the wrong Ready condition"
         } else if is_stalled && !is_ready && condition(&fleet, "Stalled").is_none() {
             "is not Stalled, although the Deployment's is"

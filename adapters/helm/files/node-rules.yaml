@@ -1,0 +1,4 @@
+# With surviveDrains, the operator's only permission outside namespaces.
+- apiGroups: [""]
+  resources: [nodes]
+  verbs: [list, watch]

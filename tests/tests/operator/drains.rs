@@ -1,0 +1,131 @@
+//! `surviveDrains`: a busy worker is never evicted, and an administrator is never trapped.
+
+use crate::{
+    apply, assert_has, is_ready_with,
+    kit::{Cluster, OPERATOR_USER, Worker, fleet, items, text},
+    patch,
+};
+use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
+use serde_json::{Value, json};
+
+const BUDGET: &str = "kubectl -n shop get pdb evenkeel-tasks";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn drain_waits_for_busy_workers_and_traps_nobody() {
+    if should_skip_without_kubectl("drain_waits_for_busy_workers_and_traps_nobody") {
+        return;
+    }
+    let plane = ControlPlane::builder().scheduler(true).kwok_nodes(2);
+    let mut cluster = Cluster::start(plane, &["shop"]).await;
+    let controllers = ["--controllers=garbagecollector,disruption"];
+    cluster.plane.start_controller_manager(&controllers);
+    let mut tasks = fleet("tasks", 1);
+    tasks["spec"]["surviveDrains"] = true.into();
+    tasks["spec"]["template"]["metadata"] = json!({"labels": {"app": "tasks"}});
+    cluster.sh(&apply("shop", &tasks));
+    cluster.start_operator();
+    let busy = cluster
+        .work_until("it is ready", &[], is_ready_with(1))
+        .await;
+
+    let message = until_reason(&cluster, &busy, "DrainProtection", "NotPermitted").await;
+    assert_has(&message, "surviveDrains=true");
+    cluster.refused(BUDGET);
+    grant_permissions(&cluster);
+    until_reason(&cluster, &busy, "DrainProtection", "Protected").await;
+
+    cancel_by_uncordon(&cluster, &busy).await;
+    finish_after_the_task(&mut cluster, &busy).await;
+    report_a_second_budget(&cluster).await;
+
+    cluster.sh("kubectl -n shop delete pdb evenkeel-tasks");
+    cluster.until_ok(BUDGET).await;
+    cluster.sh(&patch(json!({"surviveDrains": false})));
+    cluster.until_ok(&format!("! {BUDGET}")).await;
+    until_reason(&cluster, &[], "DrainProtection", "").await;
+    cluster.sh(&patch(json!({"surviveDrains": true})));
+    until_reason(&cluster, &[], "DrainProtection", "Protected").await;
+    cluster.sh("kubectl -n shop delete fleet tasks --cascade=orphan --wait=false");
+    cluster.until_ok(&format!("! {BUDGET}")).await;
+}
+
+/// Waits until a condition has this reason, which is empty if it is missing. Returns its message.
+async fn until_reason(cluster: &Cluster, busy: &[Worker], kind: &str, reason: &str) -> String {
+    let find = |fleet: &Value| {
+        let mut conditions = items(&fleet["status"]["conditions"]).iter();
+        let found = conditions.find(|it| it["type"] == kind);
+        found.cloned().unwrap_or_default()
+    };
+    let has_reason = |_: &[Worker], fleet: &Value| text(&find(fleet)["reason"]) == reason;
+    let what = format!("{kind} has the reason {reason:?}");
+    cluster.work_until(&what, busy, has_reason).await;
+    text(&find(&cluster.tasks("shop").await)["message"])
+}
+
+fn grant_permissions(cluster: &Cluster) {
+    for name in ["budget", "node"] {
+        cluster.sh(&format!(
+            "{{ printf 'apiVersion: rbac.authorization.k8s.io/v1\\nkind: ClusterRole\\nmetadata: {{name: {name}}}\\nrules:\\n'
+               cat adapters/helm/files/{name}-rules.yaml; }} | kubectl apply -f -
+            kubectl create clusterrolebinding {name} --clusterrole={name} --user={OPERATOR_USER}"
+        ));
+    }
+}
+
+fn node_of(cluster: &Cluster, worker: &Worker) -> String {
+    let name = &worker.name;
+    cluster.sh(&format!(
+        "kubectl -n shop get pod {name} -o jsonpath={{.spec.nodeName}}"
+    ))
+}
+
+async fn cancel_by_uncordon(cluster: &Cluster, busy: &[Worker]) {
+    let node = node_of(cluster, &busy[0]);
+    cluster.sh("kubectl cordon kwok-0 kwok-1");
+    let message = until_reason(cluster, busy, "DelayingDrain", "WorkersOnNode").await;
+    let expected = format!(
+        "pod {} on node {node} waits for its replacement",
+        busy[0].name
+    );
+    assert_eq!(message, expected);
+    cluster
+        .until_ok("kubectl -n shop get pods | grep Pending")
+        .await;
+    cluster.sh(&format!("kubectl uncordon {node}"));
+    until_reason(cluster, busy, "DelayingDrain", "NoDrain").await;
+    let count = "kubectl -n shop get pods -o name | wc -l";
+    let is_alone = |_: &[Worker], _: &Value| cluster.sh(count).trim() == "1";
+    cluster
+        .work_until("the replacement is gone", busy, is_alone)
+        .await;
+    assert_eq!(cluster.report(&busy[0], "busy").await, "continue");
+    cluster.sh("kubectl uncordon kwok-0 kwok-1");
+}
+
+async fn finish_after_the_task(cluster: &mut Cluster, busy: &[Worker]) {
+    let drain = format!("kubectl drain {} --timeout=2s", node_of(cluster, &busy[0]));
+    cluster.take_operator().kill().await;
+    assert_has(&cluster.refused(&drain), "disruption budget");
+    cluster.start_operator();
+    let is_chosen = |_: &[Worker], fleet: &Value| {
+        let conditions = fleet["status"]["conditions"].to_string();
+        conditions.contains("waits for the end of its tasks")
+    };
+    let workers = cluster
+        .work_until("the worker is chosen", busy, is_chosen)
+        .await;
+    assert_eq!(workers.len(), 2);
+    // The Fleet has a surplus worker now.
+    assert_has(&cluster.refused(&drain), "disruption budget");
+    assert_eq!(cluster.report(&busy[0], "busy").await, "stop");
+    cluster.report(&busy[0], "drained").await;
+    cluster.until_ok(&drain).await;
+    until_reason(cluster, &[], "DelayingDrain", "NoDrain").await;
+}
+
+async fn report_a_second_budget(cluster: &Cluster) {
+    cluster.sh("kubectl -n shop create pdb old --selector=app=tasks --max-unavailable=1");
+    let message = until_reason(cluster, &[], "DrainProtection", "ConflictingBudget").await;
+    assert_has(&message, "PodDisruptionBudget old ");
+    cluster.sh("kubectl -n shop delete pdb old");
+}
