@@ -18,5 +18,5 @@ prepare_chart_tests() {
   fi
 }
 
-# chart_tests PYTEST-ARGUMENT...: runs tests of adapters/helm/tests on a real node.
-chart_tests() { tests/node/up.sh pytest -v -p no:cacheprovider adapters/helm/tests "$@"; }
+# chart_tests PYTEST-ARGUMENT...: runs tests of adapters/helm/tests on $NODES real nodes, by default one.
+chart_tests() { tests/node/up.sh -n "${NODES:-1}" pytest -v -p no:cacheprovider adapters/helm/tests "$@"; }

@@ -10,7 +10,7 @@ import yaml
 from celery import Celery
 from redis import Redis
 
-from cluster import CHART, HOST, ROOT, running, sh, until
+from cluster import CHART, HOST, ROOT, running, sh, until, with_host_programs
 
 
 def example():
@@ -21,7 +21,20 @@ def example():
 
 @contextmanager
 def redis_server(directory, port=6379):
-    options = ["--bind", HOST, "--port", str(port), "--dbfilename", f"{port}.rdb", "--protected-mode", "no", "--save", "", "--logfile", "redis.log"]
+    options = [
+        "--bind",
+        HOST,
+        "--port",
+        str(port),
+        "--dbfilename",
+        f"{port}.rdb",
+        "--protected-mode",
+        "no",
+        "--save",
+        "",
+        "--logfile",
+        "redis.log",
+    ]
     with running("redis-server", *options, cwd=directory):
         until("Redis listens", lambda: f"{HOST}:{port}" in sh("ss -ltn"))
         yield
@@ -40,17 +53,11 @@ class Queue:
     def worker_pod(self, grace_seconds, version="1"):
         """Returns the example's pod spec. Instead of an image with Celery, it mounts this machine's Python."""
         modules = [str(CHART.parent / "python/celery-evenkeel"), str(Path(__file__).parent)]
-        mounts = sorted({"/usr", "/lib", "/lib64", sys.base_prefix, sys.prefix, *modules})
         env = {"PATH": f"{sys.prefix}/bin:/bin", "PYTHONPATH": ":".join(modules), "VERSION": version}
         env |= {"REDIS_URL": self.url, "BROKER_URL": self.broker_url}
         pod = example()[0]["spec"]["template"]["spec"]
-        pod["containers"][0] |= {
-            "image": "busybox:1",
-            "env": [{"name": name, "value": value} for name, value in env.items()],
-            "volumeMounts": [{"name": f"v{n}", "mountPath": path, "readOnly": True} for n, path in enumerate(mounts)],
-        }
-        volumes = [{"name": f"v{n}", "hostPath": {"path": path}} for n, path in enumerate(mounts)]
-        return pod | {"terminationGracePeriodSeconds": grace_seconds, "volumes": volumes}
+        pod["containers"][0]["env"] = [{"name": name, "value": value} for name, value in env.items()]
+        return with_host_programs(pod, sys.base_prefix, sys.prefix, *modules) | {"terminationGracePeriodSeconds": grace_seconds}
 
     def submit(self, name, seconds=None):
         self.submitted.append(name)

@@ -52,6 +52,18 @@ def busybox(script):
     return {"terminationGracePeriodSeconds": 1, "containers": [container]}
 
 
+def with_host_programs(pod, *paths):
+    """Makes a pod run programs of this machine, because the node cannot pull images."""
+    paths = sorted({"/usr", "/lib", "/lib64", *map(str, paths)})
+    container = pod["containers"][0]
+    container["image"] = "busybox:1"
+    container.setdefault("volumeMounts", []).extend(
+        {"name": f"v{n}", "mountPath": it, "readOnly": True} for n, it in enumerate(paths)
+    )
+    pod.setdefault("volumes", []).extend({"name": f"v{n}", "hostPath": {"path": it}} for n, it in enumerate(paths))
+    return pod
+
+
 def pods(name, namespace="default"):
     """Returns the names of a Fleet's pods that are not being deleted."""
     all_pods = [pod["metadata"] for pod in get(f"pods -n {namespace}")["items"]]

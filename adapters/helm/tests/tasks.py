@@ -11,7 +11,7 @@ from redis import Redis
 
 app = Celery("tasks", broker=os.environ["BROKER_URL"])
 app.conf.update(task_acks_late=True, worker_prefetch_multiplier=1)
-app.conf.broker_transport_options = {"unacked_key": "tasks.unacked", "unacked_index_key": "tasks.unacked_index"}
+app.conf.broker_transport_options = {f"{key}_key": f"tasks.{key}" for key in ["unacked", "unacked_index", "unacked_mutex"]}
 celery_evenkeel.install(app)
 redis = Redis.from_url(os.environ["REDIS_URL"])
 

@@ -40,12 +40,18 @@ def test_no_task_is_lost_or_repeated_through_failover_forced_upgrade_and_restore
             keep_busy_until([queue], f"tasks run before {what}", lambda: len(queue.counts("finished")) > finished)
             sh(script)
             apply(fleet("tasks", queue.worker_pod(grace_seconds=1), replicas=replicas))
-            keep_busy_until([queue], f"the Fleet scales after {what}", lambda: get("fleet tasks")["status"].get("readyReplicas") == replicas)
+            keep_busy_until(
+                [queue], f"the Fleet scales after {what}", lambda: get("fleet tasks")["status"].get("readyReplicas") == replicas
+            )
             wait_for("Reporting", "tasks")
             assert long_lived in pods("tasks")
 
         disrupt("the failover", f"kill -9 $(processes {leader()['metadata']['name']} operator)", 3)
-        disrupt("the forced upgrade", f"helm upgrade evenkeel {RELEASE} --set replicas=1,metrics=false --force-replace --server-side=false", 2)
+        disrupt(
+            "the forced upgrade",
+            f"helm upgrade evenkeel {RELEASE} --set replicas=1,metrics=false --force-replace --server-side=false",
+            2,
+        )
         disrupt("the restore", "kubectl delete fleet tasks --cascade=orphan", 3)
         sh("kubectl scale fleet/tasks --replicas=0")
         keep_busy_until([queue], "only the long task's worker is left", lambda: pods("tasks") == [long_lived])
@@ -64,7 +70,14 @@ def test_broker_restart_repeats_no_more_tasks_than_in_a_deployment(tmp_path):
         labels = {"app": "plain"}
         template = {"metadata": {"labels": labels}, "spec": theirs.worker_pod(grace_seconds=1)}
         with redis_server(tmp_path, BROKER_PORT):
-            apply(manifest("apps/v1", "Deployment", "plain", spec={"replicas": 2, "selector": {"matchLabels": labels}, "template": template}))
+            apply(
+                manifest(
+                    "apps/v1",
+                    "Deployment",
+                    "plain",
+                    spec={"replicas": 2, "selector": {"matchLabels": labels}, "template": template},
+                )
+            )
             roll_out(ours, "1")
             for queue in queues:
                 queue.start("long")
@@ -80,7 +93,9 @@ def test_broker_restart_repeats_no_more_tasks_than_in_a_deployment(tmp_path):
             sh("kubectl scale fleet/tasks --replicas=0; kubectl delete deployment plain --cascade=foreground")
             until("no worker stays busy", lambda: not pods("tasks"), timeout=60)
         repeats = [queue.counts("started").total() - len(queue.submitted) for queue in queues]
-        print(f"repeated tasks: {repeats[0]} of {len(ours.submitted)} in the Fleet, {repeats[1]} of {len(theirs.submitted)} in the Deployment")
+        print(
+            f"repeated tasks: {repeats[0]} of {len(ours.submitted)} in the Fleet, {repeats[1]} of {len(theirs.submitted)} in the Deployment"
+        )
         assert ours.counts("started") == ours.counts("finished")
         # Only chance decides whether a short task is unacknowledged at the restart.
         assert repeats[0] <= repeats[1] + 1

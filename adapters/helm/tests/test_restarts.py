@@ -7,7 +7,7 @@ from cluster import apply, busybox, fleet, get, manifest, pods, sh, until, wait_
 #: Outside a Fleet, every report is answered with `continue`.
 PRELUDE = """report() {
   reply=continue n=$((n + 1))
-  [ -z "$EVENKEEL_URL" ] || reply=$(wget -qO- -T 5 --post-data= --header "Authorization: Bearer $EVENKEEL_EXECUTOR_TOKEN" \
+  [ -z "$EVENKEEL_URL" ] || reply=$(wget -qO- --post-data= --header "Authorization: Bearer $EVENKEEL_EXECUTOR_TOKEN" \
     "$EVENKEEL_URL/v1/executors/$EVENKEEL_EXECUTOR_ID/work?state=$1&seq=$n")
 }
 """
@@ -50,7 +50,10 @@ def test_crashed_sidecar_and_worker_restart_in_place():
         assert [sh(f"kubectl logs {name} -c {container} --previous") for name in both] == ["crashed\n"] * 2
     wait_for("Ready", "kept")
     until("the restarted worker's reports count", lambda: get("fleet kept")["status"]["busyReplicas"] == 0, timeout=20)
-    until("an Event names the crash", lambda: "container worker" in sh("kubectl get events --field-selector reason=ContainerCrashed"))
+    until(
+        "an Event names the crash",
+        lambda: "container worker" in sh("kubectl get events --field-selector reason=ContainerCrashed"),
+    )
     assert pods("kept") == [both[0]]
 
     # The worker exits when it is told to stop, while its sidecar keeps running.
