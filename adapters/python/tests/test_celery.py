@@ -1,55 +1,23 @@
-"""The Celery integration, with a real worker, Celery's in-memory broker and a scripted driver."""
+"""The Celery integration, with a real worker, Celery's in-memory broker and a scripted driver.
+
+celery_matrix.py tests worker processes with real brokers.
+"""
 
 from __future__ import annotations
 
-import ssl
-import subprocess
 import threading
 import uuid
 from contextlib import ExitStack
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from urllib.parse import parse_qs, urlsplit
 
 import pytest
-from celery import Celery
+from celery import Celery, Task, signals
 from celery.contrib.testing.worker import start_worker
-from celery.worker.state import reserved_requests
+from celery.worker import state as worker_state
+from kombu import Connection
 
 import celery_evenkeel
 from conftest import TIMEOUT, until
-
-
-class Driver(ThreadingHTTPServer):
-    """Records the reported states, and replies to each with `reply(state)`: a text, or an error status."""
-
-    def __init__(self):
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.reports = []
-        self.reply = lambda state: "continue"
-
-    def states(self):
-        return [state for _, state in sorted(self.reports)]
-
-    def next_states(self, count=3):
-        """Waits for `count` more reports, and returns their states."""
-        start = len(self.reports)
-        until(lambda: len(self.reports) >= start + count)
-        return set(self.states()[start:])
-
-
-class Handler(BaseHTTPRequestHandler):
-    def do_POST(self):
-        url = urlsplit(self.path)
-        query = parse_qs(url.query)
-        assert (url.path, self.headers["Authorization"]) == ("/prefix/v1/executors/1-7/work", "Bearer canary")
-        reply = self.server.reply(query["state"][0])
-        self.server.reports.append((int(query["seq"][0]), query["state"][0]))
-        self.send_response(reply if isinstance(reply, int) else 200)
-        self.end_headers()
-        self.wfile.write(str(reply).encode())
-
-    def log_message(self, *args):
-        pass
+from scripted_driver import ScriptedDriver
 
 
 class Worker:
@@ -70,7 +38,8 @@ class Worker:
         self.task = task
 
     def start(self):
-        self.stack.enter_context(start_worker(self.app, pool="threads", perform_ping_check=False, shutdown_timeout=TIMEOUT))
+        worker = start_worker(self.app, pool="threads", perform_ping_check=False, shutdown_timeout=TIMEOUT)
+        self.controller = self.stack.enter_context(worker)
         self.stack.callback(self.proceed.set)
 
     def queued(self):
@@ -80,21 +49,22 @@ class Worker:
 
 @pytest.fixture
 def driver(monkeypatch):
-    with Driver() as driver:
-        threading.Thread(target=driver.serve_forever, daemon=True).start()
-        monkeypatch.setenv("EVENKEEL_URL", f"http://127.0.0.1:{driver.server_port}/prefix")
-        monkeypatch.setenv("EVENKEEL_EXECUTOR_ID", "1-7")
-        monkeypatch.setenv("EVENKEEL_EXECUTOR_TOKEN", "canary")
-        for name in ["REPORT_INTERVAL", "POLL_INTERVAL", "BROKER_POLL_TIME"]:
+    with ScriptedDriver() as driver:
+        for name, value in driver.environment().items():
+            monkeypatch.setenv(name, value)
+        for name in ["REPORT_INTERVAL", "POLL_INTERVAL"]:
             monkeypatch.setattr(celery_evenkeel, name, 0.02)
         monkeypatch.setattr(celery_evenkeel, "REQUEST_TIMEOUT", TIMEOUT)
         monkeypatch.setattr(celery_evenkeel, "GRANT_DURATION", 0)
+        monkeypatch.setattr(worker_state, "should_stop", None)  # restores the flag, which all workers of this process share
         yield driver
-        driver.shutdown()
 
 
 @pytest.fixture
-def worker(driver):
+def worker(driver, monkeypatch):
+    # Celery runs scheduled calls only between two polls of this broker, which would take 2 s each.
+    drain_events = Connection.drain_events
+    monkeypatch.setattr(Connection, "drain_events", lambda connection, timeout: drain_events(connection, timeout=0.05))
     with ExitStack() as stack:
         yield Worker(stack)
 
@@ -111,7 +81,7 @@ def test_chosen_worker_finishes_running_and_prefetched_tasks_before_it_confirms(
     assert driver.next_states() == {"idle"}
     worker.task.delay("running")
     worker.task.delay("prefetched")
-    until(lambda: worker.started and len(reserved_requests) == 2)
+    until(lambda: worker.started and len(worker_state.reserved_requests) == 2)
     driver.reply = lambda state: "stop"
     assert driver.next_states(5) == {"busy"}
     worker.task.delay("too late")
@@ -129,11 +99,106 @@ def test_refused_task_goes_back_to_the_queue(driver, worker):
     assert (worker.started, worker.queued()) == ([], 1)
 
 
-def test_task_with_a_countdown_counts_as_work(driver, worker):
+@pytest.mark.parametrize("reason", ["eta", "rate limit"])
+def test_waiting_task_is_requeued_while_another_still_runs(driver, worker, reason):
+    worker.task.rate_limit = "1/h" if reason == "rate limit" else None
     worker.start()
-    worker.task.apply_async(["later"], countdown=3600)
-    until(lambda: "busy" in driver.states())
-    assert driver.next_states(5) == {"busy"}
+    worker.task.delay("running")
+    until(lambda: worker.started)
+    worker.task.apply_async(["waiting"], countdown=86400 if reason == "eta" else None)
+    until(lambda: worker.queued() == 0)
+    driver.reply = lambda state: "stop"
+    until(lambda: worker.queued() == 1)
+    assert driver.next_states() == {"busy"}
+    worker.proceed.set()
+    until(lambda: "drained" in driver.states())
+    assert (worker.started, worker.queued()) == (["running"], 1)
+
+
+def test_requeued_task_does_not_run_when_it_becomes_due(driver, worker):
+    worker.start()
+    worker.task.delay("running")
+    worker.task.apply_async(["requeued"], countdown=86400)
+    until(lambda: worker.started and worker.queued() == 0)
+    driver.reply = lambda state: "stop"
+    until(lambda: worker.queued() == 1)
+    (due,) = [entry for _, _, entry in worker.controller.timer.queue if "eta" in entry.fun.__name__]
+    due()
+    worker.proceed.set()
+    until(lambda: "drained" in driver.states())
+    assert (worker.started, worker.queued()) == (["running"], 1)
+
+
+def test_worker_that_only_holds_a_future_task_is_idle(driver, worker):
+    worker.start()
+    worker.task.apply_async(["later"], countdown=86400)
+    until(lambda: "busy" in driver.states() and driver.states()[-1] == "idle")
+    assert driver.next_states(5) == {"idle"}
+
+
+def test_worker_is_idle_after_a_lost_connection_dropped_its_requests(driver, worker):
+    requests = []  # a reference outlives the connection, as one in Celery's timer does
+    worker.task.rate_limit = "1/h"
+    worker.proceed.set()
+    worker.start()
+    consumer = worker.controller.consumer
+    signals.task_received.connect(lambda request, **_: requests.append(request), sender=consumer, weak=False)
+    worker.task.delay("first")
+    worker.task.delay("dropped")
+    until(lambda: len(requests) == 2 and worker.started)
+
+    def lose_connection(**_):
+        raise consumer.connection_errors[0]
+
+    restarts = consumer.restart_count
+    consumer.connection.drain_events = lose_connection
+    until(lambda: consumer.restart_count > restarts and driver.states()[-1] == "idle")
+    driver.reply = lambda state: "stop"
+    until(lambda: "drained" in driver.states())
+    assert not requests[1].acknowledged
+
+
+def test_work_that_bypasses_celerys_bookkeeping_delays_the_confirmation(driver, worker):
+    class Direct(Task):
+        def Strategy(self, task, app, consumer):
+            def submit(message, *_):
+                message.ack()
+                consumer.pool.apply_async(worker.task.run, ["direct"])
+
+            return submit
+
+    direct = worker.app.task(name="direct", base=Direct, shared=False)(worker.task.run)
+    worker.start()
+    direct.delay("direct")
+    until(lambda: worker.started)
+    driver.reply = lambda state: "stop"
+    until(lambda: worker.controller.blueprint.human_state() == "closing")
+    assert driver.next_states(10) == {"busy"}
+    assert "drained" not in driver.states()
+    worker.proceed.set()
+    until(lambda: "drained" in driver.states())
+    assert worker.controller.exitcode == 0
+
+
+def test_confirmation_is_retried_while_the_driver_is_away(driver, worker):
+    worker.start()
+    driver.reply = lambda state: 503 if state == "drained" and driver.states().count("drained") < 2 else "stop"
+    until(lambda: driver.states().count("drained") == 3)
+
+
+def test_worker_that_was_not_chosen_exits_without_confirming(driver, worker):
+    worker.start()
+    worker_state.should_stop = 0
+    until(lambda: worker.controller.blueprint.human_state() == "terminating")
+    worker.stack.close()
+    assert set(driver.states()) == {"idle"}
+
+
+def test_sequence_keeps_increasing_when_the_node_restarts(driver, monkeypatch):
+    celery_evenkeel._Reporter(has_work=lambda: True).report_if_due()
+    monkeypatch.setattr(celery_evenkeel.time, "monotonic_ns", lambda: 1)
+    celery_evenkeel._Reporter(has_work=lambda: False).report_if_due()
+    assert driver.states() == ["busy", "idle"]
 
 
 def test_worker_needs_one_grant_and_then_works_without_the_driver(driver, worker):
@@ -161,19 +226,14 @@ def test_worker_runs_unprotected_if_its_group_is_not_self_reporting(driver, work
 
 @pytest.mark.parametrize("variable", ["EVENKEEL_CA_FILE", "EVENKEEL_CA_PEM", None])
 def test_report_over_https_needs_the_drivers_ca(driver, monkeypatch, tmp_path, variable):
-    key, certificate = tmp_path / "key", tmp_path / "certificate"
-    options = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=driver -addext subjectAltName=IP:127.0.0.1"
-    subprocess.run(["openssl", *options.split(), "-keyout", key, "-out", certificate], check=True)
-    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    tls.load_cert_chain(certificate, key)
-    accept = driver.get_request
-
-    def accept_tls():
-        connection, address = accept()
-        return tls.wrap_socket(connection, server_side=True), address
-
-    driver.get_request = accept_tls
-    monkeypatch.setenv("EVENKEEL_URL", f"https://127.0.0.1:{driver.server_port}/prefix")
+    ca = driver.use_tls(tmp_path)
+    monkeypatch.setenv("EVENKEEL_URL", driver.environment()["EVENKEEL_URL"])
     if variable:
-        monkeypatch.setenv(variable, str(certificate) if variable.endswith("FILE") else certificate.read_text())
+        monkeypatch.setenv(variable, str(ca) if variable.endswith("FILE") else ca.read_text())
     assert celery_evenkeel._Driver().send("idle", 1) == ("continue" if variable else "wait")
+
+
+def test_report_over_https_checks_the_host_name(driver, monkeypatch, tmp_path):
+    monkeypatch.setenv("EVENKEEL_CA_PEM", driver.use_tls(tmp_path, name="DNS:another.example").read_text())
+    monkeypatch.setenv("EVENKEEL_URL", driver.environment()["EVENKEEL_URL"])
+    assert (celery_evenkeel._Driver().send("idle", 1), driver.reports) == ("wait", [])
