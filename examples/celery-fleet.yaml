@@ -19,11 +19,12 @@ spec:
   scaleTargetRef: {apiVersion: evenkeel.dev/v1alpha1, kind: Fleet, name: tasks}
   maxReplicaCount: 10
   advanced:
-    scalingModifiers: {formula: queued + running, target: "1"}
+    scalingModifiers: {formula: queued + unacked, target: "1"}
   triggers:
   - name: queued
     type: redis
     metadata: {address: "redis.shop.svc:6379", listName: celery}
-  - name: running
+  # The workers' `unacked_key`. Its default, `unacked`, is shared by all queues of the database.
+  - name: unacked
     type: redis
-    metadata: {address: "redis.shop.svc:6379", listName: unacked}
+    metadata: {address: "redis.shop.svc:6379", listName: tasks.unacked}
