@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -14,8 +15,9 @@ from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
 
+import celery
 import pytest
-from celery import Celery
+import redis
 
 import celery_evenkeel
 from brokers import Broker, Proxy, RabbitMQ, Redis
@@ -24,7 +26,7 @@ from scripted_driver import ScriptedDriver
 
 DAY = 86400
 #: The settings that docs/workers.md recommends.
-ACKS_LATE = {"task_acks_late": True, "worker_prefetch_multiplier": 1}
+ACKS_LATE: dict[str, Any] = {"task_acks_late": True, "worker_prefetch_multiplier": 1}
 
 
 class Worker:
@@ -32,19 +34,22 @@ class Worker:
 
     def __init__(self, directory: Path, broker: Broker, proxy: Proxy, driver: ScriptedDriver) -> None:
         self.directory, self.broker, self.proxy, self.driver = directory, broker, proxy, driver
+        self.log = directory / "log"
         self.queue = uuid.uuid4().hex
-        self.client = Celery(broker=broker.url(), set_as_current=False)
+        self.client = celery.Celery(broker=broker.url(), set_as_current=False)
         self.client.conf.task_default_queue = self.queue
         self.processes: list[subprocess.Popen[bytes]] = []
 
-    def start(self, pool: str = "prefork", env: dict[str, str] | None = None, **config: Any) -> None:
+    def start(self, pool: str = "prefork", *, env: dict[str, str] | None = None, **config: Any) -> None:
         """Starts the process, and waits for its first report."""
         config |= {"broker_url": self.broker.url(self.proxy.port), "task_default_queue": self.queue}
         modules = [Path(__file__).parent, Path(celery_evenkeel.__file__).parent]
         settings = {"TEST_CONFIG": json.dumps(config), "PYTHONPATH": os.pathsep.join(map(str, modules)), "C_FORCE_ROOT": "1"}
         env = os.environ | self.driver.environment() | settings | (env or {})
         command = [sys.executable, "-m", "celery", "-A", "celery_app", "worker", "-c1", "-linfo", "-P", pool, "--without-mingle"]
-        self.processes.append(subprocess.Popen(command, cwd=self.directory, env=env, start_new_session=True))
+        with self.log.open("w") as log:
+            process = subprocess.Popen(command, cwd=self.directory, env=env, stdout=log, stderr=log, start_new_session=True)
+        self.processes.append(process)
         self.driver.next_states(1)
 
     def kill(self) -> None:
@@ -84,6 +89,11 @@ class Worker:
         with self.client.connection_for_write() as connection:
             return int(self.client.amqp.queues[self.queue](connection.default_channel).queue_declare().message_count)
 
+    def has_crashed(self) -> bool:
+        """Even without the plugin, Celery 5.7.0 exits with an error if Redis goes away while messages are unacknowledged."""
+        is_affected = celery.__version__ == "5.7.0" and isinstance(self.broker, Redis)
+        return is_affected and re.search("Unrecoverable error.*no attribute 'hostname'", self.log.read_text()) is not None
+
     def choose(self) -> None:
         self.driver.reply = lambda state: "stop"
 
@@ -93,7 +103,7 @@ class Worker:
 
     def assert_confirms(self, queued: int | None) -> None:
         """Checks that the worker reports `drained` last, exits with 0, and leaves `queued` messages for other workers."""
-        assert self.processes[-1].wait(TIMEOUT) == 0
+        assert self.processes[-1].wait(TIMEOUT) == 0 or self.has_crashed()
         assert self.driver.states()[-1] == "drained"
         assert sorted(self.events("started")) == sorted(self.events("finished"))
         if queued is not None:
@@ -116,6 +126,7 @@ def worker(broker: Broker, tmp_path: Path) -> Iterator[Worker]:
         worker = Worker(tmp_path, broker, proxy, driver)
         yield worker
         worker.kill()
+        print(worker.log.read_text())
 
 
 @pytest.mark.parametrize("pool", ["prefork", "threads", "solo", "gevent"])
@@ -183,9 +194,13 @@ def test_state_follows_the_running_task_through_an_interruption(worker: Worker, 
     else:
         worker.proxy.disconnect()
     worker.send("after", countdown=DAY)
-    worker.wait_for("received", "after")
+    until(lambda: "after" in worker.events("received") or worker.has_crashed())
     worker.assert_stays_busy()
     worker.release("running")
+    if worker.has_crashed():
+        assert worker.processes[-1].wait(TIMEOUT) != 0
+        assert "drained" not in worker.driver.states()
+        worker.start()
     worker.wait_until_idle()
     worker.choose()
     # Redis returns the messages of a lost connection only after its visibility timeout.
@@ -197,6 +212,8 @@ def test_state_follows_the_running_task_through_an_interruption(worker: Worker, 
 def test_chosen_worker_ends_while_the_broker_is_away(worker: Worker, is_chosen_first: bool) -> None:
     worker.start()
     worker.begin("running")
+    worker.send("tomorrow", countdown=DAY)
+    worker.wait_for("received", "tomorrow")
     if is_chosen_first:
         worker.choose()
     worker.assert_stays_busy()
@@ -206,7 +223,8 @@ def test_chosen_worker_ends_while_the_broker_is_away(worker: Worker, is_chosen_f
     worker.choose()
     worker.assert_stays_busy()
     worker.release("running")
-    worker.assert_confirms(queued=0)
+    # Redis returns the messages of a lost connection only after its visibility timeout.
+    worker.assert_confirms(queued=1 if is_chosen_first or isinstance(worker.broker, RabbitMQ) else None)
 
 
 def test_heartbeats_continue_until_the_last_task_ends(worker: Worker) -> None:
@@ -258,3 +276,23 @@ def test_sigterm_is_not_a_confirmation(worker: Worker) -> None:
     worker.release("running")
     assert worker.processes[-1].wait(TIMEOUT) == 0
     assert "drained" not in worker.driver.states()
+
+
+@pytest.mark.parametrize("broker", [Redis], ids=["redis"], indirect=True)
+def test_keda_example_counts_only_its_own_workers_tasks(worker: Worker, tmp_path_factory: pytest.TempPathFactory) -> None:
+    example = (Path(__file__).parents[3] / "examples/celery-fleet.yaml").read_text()
+    _, counted = re.findall(r"listName: ([\w.]+)", example)
+    keys = {f"{key}_key": f"tasks.{key}" for key in ["unacked", "unacked_index", "unacked_mutex"]}
+    worker.start(broker_transport_options=keys, **ACKS_LATE)
+    other = Worker(tmp_path_factory.mktemp("other"), worker.broker, worker.proxy, worker.driver)
+    try:
+        other.start(**ACKS_LATE)
+        other.begin("other")
+        with redis.Redis("127.0.0.1", worker.broker.port) as server:
+            assert server.hlen(counted) == 0
+            worker.begin("own")
+            assert server.hlen(counted) == 1
+            worker.release("own")
+            until(lambda: server.hlen(counted) == 0)
+    finally:
+        other.kill()

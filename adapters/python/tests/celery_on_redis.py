@@ -74,9 +74,13 @@ def test_no_task_is_lost_or_repeated(tmp_path, request):
         fleet.start_driver()
         keep_busy_until(lambda: (now := fleet.executors()) and not now & old)
 
-        # Scale to zero while the queue still has tasks.
+        # Scale to zero while the queue still has tasks. A new worker runs those that remain.
         fleet.command("scale", "workers=0")
         until(lambda: not fleet.executors(), TIMEOUT)
+        assert logged("started") == logged("finished")
+        assert (broker.llen("celery"), broker.hlen("unacked")) == (len(sent) - logged("started").total(), 0)
+        fleet.command("scale", "workers=1")
+        until(lambda: len(logged("finished")) == len(sent), TIMEOUT)
 
     assert logged("started") == logged("finished") == Counter(sent)
     print(f"{len(sent)} tasks ran exactly once")
