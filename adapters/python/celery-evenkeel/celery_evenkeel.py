@@ -255,6 +255,7 @@ class _ReportingStep(bootsteps.StartStopStep):  # type: ignore[misc]
         self._backlog = _Backlog(consumer, lambda: self._reporter.is_stopping)
         self._is_connected = False
         self._is_drain_scheduled = False
+        self._has_shut_down = False
         self._wakeup: Any = None
         self._finished = threading.Event()
         # A timer of the event loop would not fire while the broker is away, a solo pool runs a task, or the worker shuts down.
@@ -281,15 +282,21 @@ class _ReportingStep(bootsteps.StartStopStep):  # type: ignore[misc]
     def shutdown(self, consumer: Any) -> None:
         # Older versions of Celery drop the acknowledgements of tasks that a green pool finishes during the shutdown.
         consumer.perform_pending_operations()
+        self._stop_reporting()
+
+    def _stop_reporting(self) -> None:
+        self._finished.set()
+        if self._thread.is_alive():
+            self._thread.join(REQUEST_TIMEOUT)
 
     def _on_worker_shutdown(self, **_: Any) -> None:
         """Runs after the pool has stopped and the connection has closed. Celery may send this signal twice."""
-        if self._finished.is_set():
+        if self._has_shut_down:
             return
-        self._finished.set()
+        self._has_shut_down = True
+        self._stop_reporting()
         # A cold shutdown does not wait for threads.
         if self._reporter.is_stopping and not self._pool.has_local_tasks():
-            self._thread.join(REQUEST_TIMEOUT)
             self._reporter.confirm()
 
     def _run(self) -> None:

@@ -25,6 +25,7 @@ class Worker:
 
     def __init__(self, stack):
         self.stack, self.started, self.proceed = stack, [], threading.Event()
+        self.received = []  # these references outlive a connection, as those in Celery's timer do
         self.app = Celery(broker="memory://")
         self.app.conf.update(task_default_queue=uuid.uuid4().hex, broker_transport_options={"polling_interval": 0.02})
         self.app.log.setup = lambda **options: None  # other tests share the root logger
@@ -41,6 +42,10 @@ class Worker:
         worker = start_worker(self.app, pool="threads", perform_ping_check=False, shutdown_timeout=TIMEOUT)
         self.controller = self.stack.enter_context(worker)
         self.stack.callback(self.proceed.set)
+        signals.task_received.connect(self.on_received, sender=self.controller.consumer)
+
+    def on_received(self, request, **_):
+        self.received.append(request)
 
     def queued(self):
         with self.app.connection() as connection:
@@ -106,7 +111,7 @@ def test_waiting_task_is_requeued_while_another_still_runs(driver, worker, reaso
     worker.task.delay("running")
     until(lambda: worker.started)
     worker.task.apply_async(["waiting"], countdown=86400 if reason == "eta" else None)
-    until(lambda: worker.queued() == 0)
+    until(lambda: len(worker.received) == 2)
     driver.reply = lambda state: "stop"
     until(lambda: worker.queued() == 1)
     assert driver.next_states() == {"busy"}
@@ -119,10 +124,10 @@ def test_requeued_task_does_not_run_when_it_becomes_due(driver, worker):
     worker.start()
     worker.task.delay("running")
     worker.task.apply_async(["requeued"], countdown=86400)
-    until(lambda: worker.started and worker.queued() == 0)
+    until(lambda: worker.started)
+    (due,) = until(lambda: [entry for _, _, entry in worker.controller.timer.queue if "eta" in entry.fun.__name__])
     driver.reply = lambda state: "stop"
     until(lambda: worker.queued() == 1)
-    (due,) = [entry for _, _, entry in worker.controller.timer.queue if "eta" in entry.fun.__name__]
     due()
     worker.proceed.set()
     until(lambda: "drained" in driver.states())
@@ -137,15 +142,13 @@ def test_worker_that_only_holds_a_future_task_is_idle(driver, worker):
 
 
 def test_worker_is_idle_after_a_lost_connection_dropped_its_requests(driver, worker):
-    requests = []  # a reference outlives the connection, as one in Celery's timer does
     worker.task.rate_limit = "1/h"
     worker.proceed.set()
     worker.start()
     consumer = worker.controller.consumer
-    signals.task_received.connect(lambda request, **_: requests.append(request), sender=consumer, weak=False)
     worker.task.delay("first")
     worker.task.delay("dropped")
-    until(lambda: len(requests) == 2 and worker.started)
+    until(lambda: len(worker.received) == 2 and worker.started)
 
     def lose_connection(**_):
         raise consumer.connection_errors[0]
@@ -155,7 +158,7 @@ def test_worker_is_idle_after_a_lost_connection_dropped_its_requests(driver, wor
     until(lambda: consumer.restart_count > restarts and driver.states()[-1] == "idle")
     driver.reply = lambda state: "stop"
     until(lambda: "drained" in driver.states())
-    assert not requests[1].acknowledged
+    assert not worker.received[1].acknowledged
 
 
 def test_work_that_bypasses_celerys_bookkeeping_delays_the_confirmation(driver, worker):
@@ -192,6 +195,12 @@ def test_worker_that_was_not_chosen_exits_without_confirming(driver, worker):
     until(lambda: worker.controller.blueprint.human_state() == "terminating")
     worker.stack.close()
     assert set(driver.states()) == {"idle"}
+
+
+def test_cold_shutdown_ends_the_reports(driver, worker):
+    worker.start()
+    worker.stack.close()
+    assert "evenkeel" not in [thread.name for thread in threading.enumerate()]
 
 
 def test_sequence_keeps_increasing_when_the_node_restarts(driver, monkeypatch):
