@@ -177,9 +177,14 @@ fn only_the_operator_depends_on_the_driver() {
 #[test]
 fn operator_and_command_leave_starts_and_edits_to_the_driver() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    for dir in ["src/operator", "cli/src/run"] {
-        for entry in fs::read_dir(root.join(dir)).expect("directory is readable") {
+    let mut dirs = vec![root.join("src/operator"), root.join("cli/src/run")];
+    while let Some(dir) = dirs.pop() {
+        for entry in fs::read_dir(dir).expect("directory is readable") {
             let path = entry.expect("entry is readable").path();
+            if path.is_dir() {
+                dirs.push(path);
+                continue;
+            }
             let code = production_code(&fs::read_to_string(&path).expect("source is readable"));
             for call in [
                 "Fleet::builder(",

@@ -261,8 +261,10 @@ fn metrics(text: &str) -> BTreeSet<&str> {
 #[test]
 fn each_metric_is_documented() {
     let meter = page("adapters/src/shell/reporting/meter.rs");
-    let served =
-        page("adapters/src/http/api_problems.rs") + &page("adapters/src/http/pool_metrics.rs");
+    let served = ["api_problems", "pool_metrics", "worker_api"];
+    let served = served
+        .map(|name| page(&format!("adapters/src/http/{name}.rs")))
+        .concat();
     let exported: BTreeSet<&str> = metrics(&meter).union(&metrics(&served)).copied().collect();
     let (documented, compatibility) = (page("docs/operating.md"), page("docs/compatibility.md"));
     let documented: BTreeSet<&str> = metrics(&documented)

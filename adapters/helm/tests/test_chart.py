@@ -182,9 +182,8 @@ def test_new_workers_report_over_tls_and_old_ones_as_before(tmp_path):
     (tmp_path / "ca.crt").write_text(sh(f"kubectl exec {pods('secure')[0]} -- sh -c 'echo \"$EVENKEEL_CA_PEM\"'"))
     address = leader()["status"]["podIP"]
     work = f"{url}/v1/executors/{variable('EVENKEEL_EXECUTOR_ID', 'secure')}/work?state=idle"
-    sh(
-        f"curl -fsS --noproxy '*' --cacert {tmp_path}/ca.crt --resolve {host}:7372:{address} -X POST -H 'Authorization: Bearer {token}' '{work}'"
-    )
+    connection = f"--noproxy '*' --cacert {tmp_path}/ca.crt --resolve {host}:7372:{address}"
+    sh(f"curl -fsS {connection} -X POST -H 'Authorization: Bearer {token}' '{work}'")
     wait_for("Reporting", "secure")
     # The node enforces no network policies, so this checks only that the policy selects the workers.
     (peer,) = get("networkpolicy evenkeel-operator")["spec"]["ingress"][0]["from"]

@@ -93,9 +93,8 @@ def test_broker_restart_repeats_no_more_tasks_than_in_a_deployment(tmp_path):
             sh("kubectl scale fleet/tasks --replicas=0; kubectl delete deployment plain --cascade=foreground")
             until("no worker stays busy", lambda: not pods("tasks"), timeout=60)
         repeats = [queue.counts("started").total() - len(queue.submitted) for queue in queues]
-        print(
-            f"repeated tasks: {repeats[0]} of {len(ours.submitted)} in the Fleet, {repeats[1]} of {len(theirs.submitted)} in the Deployment"
-        )
+        for name, queue, count in zip(["Fleet", "Deployment"], queues, repeats, strict=True):
+            print(f"the {name} repeated {count} of {len(queue.submitted)} tasks")
         assert ours.counts("started") == ours.counts("finished")
         # Only chance decides whether a short task is unacknowledged at the restart.
         assert repeats[0] <= repeats[1] + 1

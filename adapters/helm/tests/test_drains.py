@@ -118,9 +118,7 @@ def test_drains_interrupt_no_task_and_cost_no_capacity(tmp_path):
     for app in APPS:
         started, finished = (sum(task["pod"] not in live for task in records(app, kind)) for kind in ["started", "finished"])
         results[app] = started - finished, lowest_capacity(app, (tmp_path / "events").read_text())
-        print(
-            f"{app}: {results[app][0]} interrupted tasks, at least {results[app][1]} workers, median drain {median(durations[app]):.0f} s"
-        )
+        print(f"{app}: interrupted tasks and lowest capacity {results[app]}, median drain {median(durations[app]):.0f} s")
     print("the Fleet's drains ended", [round(lag) for lag in lags], "s after their last task")
     sh("kubectl delete deployments,poddisruptionbudgets plain prestop --ignore-not-found")
     assert results["plain"][0] >= len(nodes)

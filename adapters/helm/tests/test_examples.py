@@ -1,13 +1,14 @@
 """Runs the examples for Selenium and Temporal with the real programs, on three nodes.
 
-The pods run this machine's programs instead of the examples' images, and are otherwise unchanged. `SELENIUM` is a directory with the
-jars of Selenium Grid.
+The pods run this machine's programs instead of the examples' images, and are otherwise unchanged. `SELENIUM` is a directory
+with the jars of Selenium Grid.
 """
 
 import json
 import os
 import shutil
 import sys
+import urllib.error
 import urllib.request
 from pathlib import Path
 
@@ -65,9 +66,14 @@ class Session:
 
     def request(self, method, path, body=None):
         data = None if body is None else json.dumps(body).encode()
-        request = urllib.request.Request(self.hub + path, data, {"Content-Type": "application/json"}, method=method)
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=300) as response:
-            return json.load(response)["value"]
+        request = urllib.request.Request(
+            self.hub + path, data, {"Content-Type": "application/json; charset=utf-8"}, method=method
+        )
+        try:
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=300) as response:
+                return json.load(response)["value"]
+        except urllib.error.HTTPError as error:
+            pytest.fail(f"{error.read()[:1000]}\n{sh('kubectl logs -l evenkeel.dev/fleet --tail=30')}")
 
     def run(self, script):
         return self.request("POST", f"/session/{self.id}/execute/sync", {"script": script, "args": []})

@@ -8,13 +8,13 @@ one-cause:
     - file: core/src/snapshot/observe.rs
       text: |-
         let cause = termination_reason.cause.clone();
-        executor.lifecycle = Lifecycle::Ended
+        let was_wanted
       becomes: |-
         if PLANTED {
             *termination_reason = TerminationReason::new(Cause::DeletedByOther, Evidence::default());
         }
         let cause = termination_reason.cause.clone();
-        executor.lifecycle = Lifecycle::Ended
+        let was_wanted
 
 revived:
   rule: END-1

@@ -30,15 +30,15 @@ no-backoff:
   faults: [16, 37, 88]
   edits:
     - file: core/src/snapshot/failures.rs
-      text: if completed && short && !self.is_hired(executor) {
-      becomes: if completed && short && !self.is_hired(executor) && !PLANTED {
+      text: if completed && short && !self.is_hired(executor) &&
+      becomes: if completed && short && !self.is_hired(executor) && !PLANTED &&
     - file: core/src/snapshot/failures.rs
-      text: if cause.is_failure() && !executor.was_healthy {
+      text: if cause.is_failure() && !executor.was_healthy && !is_local {
       becomes: |-
         if PLANTED {
             return;
         }
-        if cause.is_failure() && !executor.was_healthy {
+        if cause.is_failure() && !executor.was_healthy && !is_local {
     - file: core/src/snapshot/failures.rs
       text: |-
         || executor.was_healthy || executor.early_end_counted

@@ -27,8 +27,8 @@ all-try-at-once:
   found-by: [scenarios]
   edits:
     - file: core/src/reconcile/grow.rs
-      text: if nth + 1 < demand.allocated { template } else { last }
-      becomes: if nth + 1 < demand.allocated && !PLANTED { template } else { last }
+      text: if nth + 1 < demand.allocated => template
+      becomes: if nth + 1 < demand.allocated && !PLANTED => template
 
 one-wave-is-many:
   rule: NEXT

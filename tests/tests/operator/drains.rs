@@ -19,6 +19,8 @@ async fn drain_waits_for_busy_workers_and_traps_nobody() {
     let mut cluster = Cluster::start(plane, &["shop"]).await;
     let controllers = ["--controllers=garbagecollector,disruption"];
     cluster.plane.start_controller_manager(&controllers);
+    // No controller runs that would remove this taint.
+    cluster.sh("kubectl taint nodes --all node.kubernetes.io/not-ready-");
     let mut tasks = fleet("tasks", 1);
     tasks["spec"]["surviveDrains"] = true.into();
     tasks["spec"]["template"]["metadata"] = json!({"labels": {"app": "tasks"}});

@@ -130,7 +130,7 @@ const HEADER: &str = "\
 `evenkeel config KEY` explains a key, and `evenkeel config --format yaml` prints a file with all of them. The [rules](rules.md) describe what
 depends on them.
 
-- Durations are whole numbers with a unit: `500ms`, `90s`, `10m`, `1h`. Quantities are as in Kubernetes: `500m`, `2`, `1Gi`.
+- Durations are whole numbers with a unit: `500ms`, `90s`, `10m`, `1h`, `1h30m`. Quantities are as in Kubernetes: `500m`, `2`, `1Gi`.
 - 0 means immediately or none, never \"unlimited\"; where allowed, `never` disables a timeout or interval.
 - An edited file takes effect [while the fleet runs](operating.md#change-a-running-fleet).
 - Top-level keys that begin with `x-` are ignored, so they can hold YAML anchors.
