@@ -46,6 +46,7 @@ pub fn config() -> Config {
             image_pull_timeout: Some(Span::seconds(3600)),
             register_timeout: Some(Span::seconds(600)),
             image_pull_patience: Some(Span::seconds(120)),
+            tolerate_invalid_images: false,
             avoid_nodes: Some(avoid_nodes()),
             avoided_node_timeout: Some(Span::seconds(5)),
             application_exit_codes: Vec::new(),

@@ -151,6 +151,10 @@ pub struct ScaleUpConfig {
     /// errors, is deleted (GROW-6). `None` disables the timeout. The fleet file key is
     /// `container_error_timeout`.
     pub image_pull_patience: Option<Span>,
+    /// Whether `image_pull_patience` also applies to permanent image errors, which otherwise fail
+    /// the start immediately (GROW-6).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub tolerate_invalid_images: bool,
     /// When to exclude a failing node for new executors (GROW-7). `None` never excludes nodes.
     pub avoid_nodes: Option<AvoidNodes>,
     /// If a pod that excludes nodes is unschedulable for this long, the exclusions are lifted and

@@ -52,6 +52,8 @@ keys! {
         /// An image pull or container creation error lasting this long is a startup failure.
         #[serde(rename = "container_error_timeout", alias = "image_pull_patience")]
         image_pull_patience: OrNever => growing.image_pull_patience | "GROW-6" | "OR_NEVER" | "`2m`" | "5m",
+        /// Whether `container_error_timeout` also applies to InvalidImageName and ErrImageNeverPull.
+        tolerate_invalid_images: bool => growing.tolerate_invalid_images | "GROW-6" | "SWITCH" | "`false`" | "true",
         /// Excludes nodes on which executors keep failing.
         avoid_nodes: AvoidNodesKey => growing.avoid_nodes | "GROW-7" | "a map, or `never`" | "" | "",
         /// Node exclusions are lifted once they have left a pod unschedulable for this long.

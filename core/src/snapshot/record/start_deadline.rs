@@ -135,7 +135,7 @@ impl Executor {
         let waiting = waiting.filter(|_| seen.class == Class::Pending);
         let stuck = waiting.and_then(|waiting| {
             let reason = waiting.reason.clone()?;
-            if waiting.permanent {
+            if waiting.permanent && !growing.tolerate_invalid_images {
                 return Some((Time(0), reason));
             }
             let timeout = growing.image_pull_patience?;
