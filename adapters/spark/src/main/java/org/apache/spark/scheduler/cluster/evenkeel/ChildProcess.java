@@ -1,7 +1,6 @@
 package org.apache.spark.scheduler.cluster.evenkeel;
 
 import com.fasterxml.jackson.core.JacksonException;
-import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -87,40 +86,29 @@ final class ChildProcess {
   }
 
   private void onLine(String line) throws IOException {
-    switch (typeOf(line)) {
+    // There are several lines per executor. Parsing them all would slow down a large scale-up in a cold JVM.
+    if (!line.contains("\"start\"") && !line.contains("\"stopping\"") && !line.contains("\"trouble\"")) {
+      return;
+    }
+    JsonNode json = Fleet.JSON.readTree(line);
+    switch (json.path("type").asText()) {
       case "start":
         synchronized (stderrTail) {
-          url = Fleet.JSON.readTree(line).path("url").asText();
+          url = json.path("url").asText();
           stderrTail.forEach(warning -> LOG.info("{}", warning));
         }
         startReported.countDown();
         break;
       case "stopping":
-        JsonNode json = Fleet.JSON.readTree(line);
         // A shutdown that leaves the executors running is followed by a restart, which adopts them.
         if (!json.path("shutdown").asText().equals("leave")) {
           shutdownReason = json.path("why").asText();
         }
         break;
       case "trouble":
-        onDiagnostic.accept(Fleet.JSON.readTree(line));
+        onDiagnostic.accept(json);
         break;
       default:
-    }
-  }
-
-  /** Parses only as far as the {@code type} key, because most lines are of no interest and some are long. */
-  private static String typeOf(String line) throws IOException {
-    try (JsonParser parser = Fleet.JSON.createParser(line)) {
-      parser.nextToken();
-      for (String key = parser.nextFieldName(); key != null; key = parser.nextFieldName()) {
-        parser.nextToken();
-        if (key.equals("type")) {
-          return parser.getText();
-        }
-        parser.skipChildren();
-      }
-      return "";
     }
   }
 
