@@ -2,7 +2,10 @@ package org.apache.spark.scheduler.cluster.evenkeel;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import org.apache.spark.SparkConf;
 
 /**
@@ -17,6 +20,8 @@ final class RecoveryMode {
   private final SparkConf conf;
   /** The value of the setting with which the templates were built. */
   private boolean enabled;
+  /** The number of losses since the mode changed, including the one that changed it. */
+  private final AtomicInteger losses = new AtomicInteger();
 
   RecoveryMode(SparkConf conf) {
     this.conf = conf;
@@ -26,22 +31,27 @@ final class RecoveryMode {
   /** Rebuilds the templates if the loss that was just reported to Spark has changed the mode. */
   void afterLoss(FleetManager manager, ExecutorTracker executors) {
     if (conf.getBoolean(SETTING, false) == enabled) {
+      losses.incrementAndGet();
       return;
     }
     enabled = !enabled;
+    losses.set(1);
     long noticedAt = System.nanoTime();
     manager.reloadGroups();
-    // Evenkeel has already created a replacement from the old template, so replace that one too.
+    // Evenkeel has already created each loss's replacement from the old template, so replace those too.
     manager.requests.submit(() -> {
       JsonNode all = manager.call("GET", "/v1/executors", null).path("executors");
       long maxAgeMs = (System.nanoTime() - noticedAt) / 1_000_000 + MAX_NOTICE_DELAY_MS;
-      List<String> outdated = new ArrayList<>();
+      List<Integer> candidates = new ArrayList<>();
       for (JsonNode executor : all) {
-        if (executor.path("counting").asBoolean() && !executor.path("registered").asBoolean() && executor.path("age_ms").asLong() < maxAgeMs) {
-          outdated.add(executor.path("number").asText());
+        // The backend knows of a registration before Evenkeel does.
+        if (executor.path("counting").asBoolean() && executor.path("age_ms").asLong() < maxAgeMs
+            && !executors.isRegistered(executor.path("number").asText())) {
+          candidates.add(executor.path("number").asInt());
         }
       }
-      return executors.kill(outdated);
+      return executors.kill(
+          candidates.stream().sorted(Comparator.reverseOrder()).limit(losses.get()).map(String::valueOf).collect(Collectors.toList()));
     });
   }
 }
