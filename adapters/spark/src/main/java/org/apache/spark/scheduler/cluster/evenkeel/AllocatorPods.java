@@ -132,7 +132,9 @@ final class AllocatorPods implements ExecutorProvider {
     // Evenkeel warns about a start timeout that is shorter than these two.
     String startTimeout = format(max(start == null || start.isZero() ? NEVER : start, max(containerError, pendingProtection())));
     config.put("start_timeout", startTimeout).put("register_timeout", startTimeout)
-        .put("container_error_timeout", containerError.isZero() ? "never" : format(containerError));
+        .put("container_error_timeout", containerError.isZero() ? "never" : format(containerError))
+        // Without a backoff, a pod with an invalid image name would be replaced in a tight loop.
+        .put("tolerate_invalid_images", true);
     if (isPollingEnabled) {
       config.put("relist_every", conf.getTimeAsMs("spark.kubernetes.executor.apiPollingInterval", "30s") + "ms");
     }
@@ -195,7 +197,8 @@ final class AllocatorPods implements ExecutorProvider {
   }
 
   private boolean rebuild(ResourceProfile profile) {
-    try {
+    TemplateDirs dirs = new TemplateDirs(conf.get(PodTemplate.TEMPLATE_FILE, ""));
+    try (dirs) {
       PodTemplate template = templates.rebuild(profile);
       buildErrors.remove(profile);
       if (template.isEquivalentTo(built.get(profile))) {

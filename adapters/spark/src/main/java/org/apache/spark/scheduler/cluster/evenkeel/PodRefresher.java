@@ -15,10 +15,9 @@ import org.apache.spark.util.ThreadUtils;
  * separately, whereas Evenkeel creates pods from one template per profile.
  */
 final class PodRefresher {
-  private static final String TEMPLATE_FILE = "spark.kubernetes.executor.podTemplateFile";
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
   private static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(10);
-  /** Each time that Spark reads the template file, it leaves an empty directory behind until the driver exits. */
+  /** Longer, because each build reads the template file again, and may have to download it. */
   private static final Duration DEFAULT_INTERVAL_WITH_FILE = Duration.ofMinutes(1);
 
   /** Feature steps may block, so they get their own thread. It ends when it is idle. */
@@ -42,7 +41,7 @@ final class PodRefresher {
 
   /** Does nothing if the pod cannot change. */
   static void start(SparkConf conf, AllocatorPods pods, FleetManager manager) {
-    String template = conf.get(TEMPLATE_FILE, "");
+    String template = conf.get(PodTemplate.TEMPLATE_FILE, "");
     Path file = localPath(template);
     boolean needsBuilds = !conf.get(PodTemplate.FEATURE_STEPS, "").isBlank() || (!template.isEmpty() && file == null);
     Duration interval = new Policies(conf).podRefreshInterval;

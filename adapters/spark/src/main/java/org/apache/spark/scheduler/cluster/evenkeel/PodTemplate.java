@@ -25,6 +25,7 @@ final class PodTemplate {
   /** Evenkeel replaces this text with each executor's number. It is an integer, because feature steps may parse it. */
   static final String PLACEHOLDER = "2147480001";
   static final String FEATURE_STEPS = "spark.kubernetes.executor.pod.featureSteps";
+  static final String TEMPLATE_FILE = "spark.kubernetes.executor.podTemplateFile";
   private static final int MAX_HOSTNAME_LENGTH = 63;
 
   /** Thrown if one template cannot describe the pods that Spark builds. Unlike other errors, a retry does not help. */
@@ -72,7 +73,7 @@ final class PodTemplate {
         throw new Unsupported(FEATURE_STEPS + " builds pod names that don't end with the executor id");
       }
       if (template.pod.path("metadata").path("ownerReferences").size() > (driverPod.isDefined() ? 1 : 0)) {
-        throw new Unsupported("spark.kubernetes.executor.podTemplateFile or a feature step adds ownerReferences");
+        throw new Unsupported(TEMPLATE_FILE + " or a feature step adds ownerReferences");
       }
       if (template.claims.size() > 1) {
         throw new Unsupported("spark.kubernetes.executor.volumes.persistentVolumeClaim.* creates more than one claim per executor");
