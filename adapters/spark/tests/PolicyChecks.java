@@ -14,6 +14,7 @@ import org.apache.spark.util.ManualClock;
 
 /** Unit tests of the allocator's policies, which need no SparkContext. Each method whose name starts with "test" is one. */
 public final class PolicyChecks {
+  private static final int LIMIT = 6;
   private static final String EVICTION = "'cause': 'evicted', 'end': {'name': 'node_pressure', 'by': 'node', 'says': 'its node ran low'},"
       + "'evidence': {'phase': 'Failed', 'exit_code': 137, 'message': 'The node was low on resource: memory. '}";
   private static final String REJECTION = "'cause': {'create_rejected': {'reason': 'forbidden'}}, 'evidence': {'message': 'not\\nsigned'}";
@@ -84,20 +85,69 @@ public final class PolicyChecks {
     assertEquals("*********(redacted)\nbad *********(redacted)", loss.output);
   }
 
-  static void testRejectionsCountOncePerRoundAndOnlyWhereSparkCountsThem() {
+  static void testRejectionsCountEveryOtherRoundAndOnlyWhereSparkCountsThem() {
     assertEquals(-1L, msUntilExit(conf(), false, loss(REJECTION), 3, 1, 10));
-    assertEquals(6000L, msUntilExit(conf(), true, loss(REJECTION), 3, 100, 10));
+    assertEquals(14_000L, msUntilExit(conf(), true, loss(REJECTION), 3, 100, 10));
     assertEquals(-1L, msUntilExit(conf(), true, loss("'cause': {'create_rejected': {'reason': 'name_taken'}}"), 3, 1, 10));
   }
 
-  static void testFailedStartsCountAtSparksPace() {
-    ExecutorLoss failedStart = new ExecutorLoss(json("'at': 100, " + crash(1, "")), json("'at': 0"), false, new Redactor(conf()));
-    // Spark's allocator would see 2 failures after 0.1 s, and 2 more every 1.1 s.
-    long twoPods = msUntilExit(conf(), false, failedStart, 2, 2, 100);
-    assertEquals(true, twoPods >= 2000 && twoPods <= 3400);
-    // It would create one batch per second, however many executors are requested.
-    long manyPods = msUntilExit(conf("spark.kubernetes.allocation.batch.size", "1"), false, failedStart, 500, 500, 100);
-    assertEquals(true, manyPods >= 4500 && manyPods <= 6100);
+  /** Compares with the slowest that Spark's allocator can be: it starts one round late, and loses another in each cycle. */
+  static void testAFaultNeverEndsTheApplicationEarlierThanUnderSpark() {
+    for (int runTimeMs : List.of(100, 1000, 2000, 7000)) {
+      for (int pods : List.of(1, 2, 3, 7, 500)) {
+        // Executors that can't be scheduled are missing too, but don't fail.
+        for (int unschedulable : runTimeMs < 1000 ? List.of(0) : List.of(0, 100)) {
+          long exitMs = msUntilExit(conf(), false, failedStart(runTimeMs), pods + unschedulable, pods, runTimeMs, 300_000);
+          long sparkMs = 1000 + (LIMIT / pods) * (runTimeMs + 1000L);
+          if (exitMs < sparkMs || exitMs > 3 * (sparkMs + runTimeMs)) {
+            throw new AssertionError(pods + " pods of " + runTimeMs + " ms: exit after " + exitMs + " ms, under Spark " + sparkMs + " ms");
+          }
+        }
+      }
+    }
+  }
+
+  static void testFailedStartsCountNoFasterThanSparksBatches() {
+    long exitMs = msUntilExit(conf("spark.kubernetes.allocation.batch.size", "1"), false, failedStart(100), 500, 500, 100);
+    assertEquals(true, exitMs >= 6000 && exitMs <= 8000);
+  }
+
+  static void testShortFaultsDoNotAddUp() {
+    for (ExecutorLoss loss : List.of(loss(REJECTION), failedStart(2000))) {
+      ManualClock clock = new ManualClock(0);
+      FailureLimit limit = new FailureLimit(conf("spark.executor.maxNumFailures", "1"), clock, () -> true, false);
+      for (int fault = 0; fault < 100; fault++, clock.advance(60_000)) {
+        assertEquals(false, limit.isExceededBy(loss, () -> 2));
+        clock.advance(1000);
+        assertEquals(false, limit.isExceededBy(loss, () -> 2));
+        limit.onRegistered();
+      }
+    }
+  }
+
+  static void testEarlyReplacementsDoNotCount() {
+    assertEquals(-1L, msUntilExit(conf(), true, loss(REJECTION), 0, 1, 1000));
+    assertEquals(-1L, msUntilExit(conf(), true, failedStart(1000), 0, 1, 1000));
+  }
+
+  static void testTheDiscountCanBeTurnedOff() {
+    assertEquals(0L, msUntilExit(conf("spark.evenkeel.discountFailures", "false"), false, failedStart(100), 7, 7, 100));
+  }
+
+  static void testWhereSparkOverlooksFailuresOnlyAnApplicationWithoutProgressEnds() {
+    // The period of the crashes, whether tasks succeed in between, and the time of the exit.
+    for (long[] row : new long[][] {{1000, 0, 66_000}, {30_000, 0, 360_000}, {30_000, 1, -1}}) {
+      ManualClock clock = new ManualClock(0);
+      FailureLimit limit = new FailureLimit(conf("spark.executor.maxNumFailures", String.valueOf(LIMIT)), clock, () -> false, true);
+      long exitMs = -1;
+      for (; exitMs < 0 && clock.getTimeMillis() < 3_600_000; clock.advance(row[0])) {
+        exitMs = limit.isExceededBy(loss(crash(1, "")), () -> 1) ? clock.getTimeMillis() : -1;
+        if (row[1] == 1) {
+          limit.onTaskSucceeded();
+        }
+      }
+      assertEquals(row[2], exitMs);
+    }
   }
 
   static void testFailuresOfRegisteredExecutorsAllCount() {
@@ -176,18 +226,27 @@ public final class PolicyChecks {
     }
   }
 
-  /** Repeats a burst of losses under a limit of 6. Returns when the limit is exceeded, or -1 if not within a minute. */
-  private static long msUntilExit(SparkConf conf, boolean countsRejections, ExecutorLoss loss, int target, int burst, int periodMs) {
+  private static long msUntilExit(SparkConf conf, boolean countsRejections, ExecutorLoss loss, int missing, int burst, int periodMs) {
+    return msUntilExit(conf, countsRejections, loss, missing, burst, periodMs, 60_000);
+  }
+
+  /** Repeats a burst of losses. Returns when the limit is exceeded, or -1 if not within the timeout. */
+  private static long msUntilExit(SparkConf conf, boolean countsRejections, ExecutorLoss loss, int missing, int burst, int periodMs,
+      int timeoutMs) {
     ManualClock clock = new ManualClock(0);
-    FailureLimit limit = new FailureLimit(conf.set("spark.executor.maxNumFailures", "6"), clock, countsRejections);
-    for (; clock.getTimeMillis() < 60_000; clock.advance(periodMs)) {
+    FailureLimit limit = new FailureLimit(conf.set("spark.executor.maxNumFailures", String.valueOf(LIMIT)), clock, () -> countsRejections, false);
+    for (; clock.getTimeMillis() < timeoutMs; clock.advance(periodMs)) {
       for (int index = 0; index < burst; index++) {
-        if (limit.isExceededBy(loss, target)) {
+        if (limit.isExceededBy(loss, () -> missing)) {
           return clock.getTimeMillis();
         }
       }
     }
     return -1;
+  }
+
+  private static ExecutorLoss failedStart(int runTimeMs) {
+    return new ExecutorLoss(json("'at': " + runTimeMs + ", " + crash(1, "")), json("'at': 0"), false, new Redactor(conf()));
   }
 
   private static String crash(int code, String output) {

@@ -141,6 +141,7 @@ class Decommissioning(Case):
                 "storage.decommission.enabled": "true",
                 "storage.decommission.replicationReattemptInterval": "1s",
                 "kubernetes.executor.podTemplateFile": write_template(app, {"terminationGracePeriodSeconds": 2 * TIMEOUT}),
+                "kubernetes.executor.terminationGracePeriodSeconds": 2 * TIMEOUT,  # newer versions overwrite the template's
             }
             app.submit(["local:///opt/jobs/migrated.py"], {**WITH_EVENKEEL, **settings})
             evicted, deleted = app.wait_for_tasks()
@@ -156,6 +157,7 @@ class Decommissioning(Case):
 
             phase, log = app.wait_for_exit()
             self.assertEqual(phase, "Succeeded")
+            self.assertFalse("Draining executor" in log, "the script should start the decommissioning")
             for line in ("Evenkeel manages the executor pods", "tasks finished on executors ['1', '2']", "the data was migrated"):
                 self.assertTrue(line in log, f"the driver did not log: {line}")
             for executor_log in logs:
@@ -164,14 +166,15 @@ class Decommissioning(Case):
             self.check_cleanup(app)
 
     def wait_for_decommissioning(self, app, pod, log):
-        """Spark does not log the script's signal, so this looks for the script among the pod's processes."""
+        """Waits until the preStop script has signaled the executor, and checks that the executor keeps running its task."""
 
         def script_runs():
             with contextlib.suppress(OSError):  # a process has just exited
                 return any(b"decom.sh" in Path(f"/proc/{pid}/cmdline").read_bytes() for pid in app.processes(pod))
 
         app.wait_until("the preStop script runs", script_runs)
-        app.wait_until("the executor is decommissioning", lambda: "Decommission executor" in log.read_text())
+        app.wait_until("the executor is decommissioning", lambda: "Blocked from shutdown" in log.read_text() or not script_runs())
+        self.assertTrue(script_runs(), f"the executor did not wait for its task:\n{log.read_text()[-4000:]}")
 
     def follow_log(self, app, pod):
         """Copies the pod's log into a file that outlives the pod, and returns its path."""

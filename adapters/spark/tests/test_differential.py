@@ -41,9 +41,9 @@ class Documentation(skips.TestCase):
 class Rules(skips.TestCase):
     """Checks that the comparison notices each kind of difference."""
 
-    def violations(self, loss, spark, evenkeel):
+    def violations(self, loss, spark, evenkeel, overlooks_failures=False):
         sequence = Sequence(0, Settings(1, False, max_task_failures=1, max_executor_failures=3), (LoseTask((loss,) * 12),))
-        return [text.partition(":")[0] for text in Comparison(sequence, 1, spark, evenkeel, latency=1).violations]
+        return [text.partition(":")[0] for text in Comparison(sequence, 1, spark, evenkeel, 1, overlooks_failures).violations]
 
     def failed_job(self, *charged):
         return Observation(jobs=[Job(dict.fromkeys(range(len(charged)), "1"), list(charged), "aborted")])
@@ -64,6 +64,16 @@ class Rules(skips.TestCase):
     def test_crashes_count_toward_the_failure_limit(self):
         self.assertEqual(self.violations(CRASHES[0], Observation(exit_code=11), Observation(crashes=3)), [])
         self.assertEqual(self.violations(CRASHES[0], Observation(exit_code=11), Observation(crashes=4)), ["rule 2"])
+
+    def test_an_endless_fault_ends_the_application_after_a_bounded_number_of_failed_starts(self):
+        spark = Observation(exit_code=11, survived=10)
+        self.assertEqual(self.violations(CRASHES[0], spark, Observation(exit_code=11, survived=30, failed_starts=23)), [])
+        self.assertEqual(self.violations(CRASHES[0], spark, Observation(exit_code=11, survived=30, failed_starts=24)), ["rule 2"])
+
+    def test_where_spark_overlooks_failures_only_a_long_endless_fault_may_end_the_application(self):
+        for spark_survived, survived, expected in [(None, None, ["rule 1"]), (70, 20, ["rule 1"]), (70, 70, [])]:
+            spark, evenkeel = Observation(survived=spark_survived), Observation(exit_code=11, survived=survived)
+            self.assertEqual(self.violations(CRASHES[0], spark, evenkeel, overlooks_failures=True), expected)
 
     def test_capacity_stays_unused(self):
         spark = Observation(waits={"replacement 1": 2})

@@ -8,8 +8,11 @@ import os
 import re
 import subprocess
 import tempfile
+import threading
 import unittest
 from contextlib import closing
+from functools import partial
+from http.server import HTTPServer, SimpleHTTPRequestHandler
 from itertools import count
 from pathlib import Path
 
@@ -106,10 +109,74 @@ class Applications(skips.TestCase):
             "PATCH", f"/pods/{self.pod(app)['metadata']['name']}/status", {"status": {"conditions": [disruption(preemption)]}}
         )
         self.wait_for_log("Draining executor 1")
+        app.kubelet.victims.add("1")
         self.driver.call("disconnect executor", "1")
         app.wait_until(lambda: job.charged, "the loss of the task")
         self.assertEqual(job.charged, [False])
         self.assertRegex("\n".join(app.events), r"task \d+ lost.*PreemptionByScheduler.*made room for team-b")
+
+    def test_with_decommissioning_enabled_a_deleted_pod_is_left_to_its_script(self):
+        """If the driver decommissioned the executor first, it would refuse the executor's own request, which makes the executor exit."""
+        app = self.start({"decommission.enabled": "true"})
+        job = app.occupy(app.submit(1), 1, "the task")
+        app.kubelet.pods["1"].is_terminating = True  # the preStop script keeps the pod running
+        path = f"/pods/{self.pod(app)['metadata']['name']}"
+        preemption = Loss("preemption", 143, message="made room for team-b", disruption="PreemptionByScheduler", removal="delete")
+        app.namespace.request("PATCH", f"{path}/status", {"status": {"conditions": [disruption(preemption)]}})
+        app.sleep(1)
+        app.namespace.request("DELETE", path)
+        app.sleep(1)
+        self.driver.call("signal executor", "1")
+        app.sleep(1)
+        app.kubelet.victims.add("1")
+        self.driver.call("disconnect executor", "1")
+        app.wait_until(lambda: job.charged, "the loss of the task")
+        self.assertEqual(job.charged, [False])
+        self.assertRegex("\n".join(app.events), r"task \d+ lost.*PreemptionByScheduler.*made room for team-b")
+
+    def test_with_decommissioning_enabled_a_disrupted_pod_that_is_not_deleted_is_drained(self):
+        app = self.start({"decommission.enabled": "true"})
+        status = {"status": {"conditions": [disruption(DELETIONS[2])]}}
+        app.namespace.request("PATCH", f"/pods/{self.pod(app)['metadata']['name']}/status", status)
+        self.wait_for_log("Draining executor 1")
+
+    def test_an_executor_that_spark_decommissions_is_labeled_replaced_and_killed_after_the_timeout(self):
+        label = {"kubernetes.executor.decommissionLabel": "leaving", "kubernetes.executor.decommissionLabelValue": "yes"}
+        app = self.start({"decommission.enabled": "true", "executor.decommission.forceKillTimeout": "10s", **label})
+        app.occupy(app.submit(1), 1, "the task")
+        self.driver.call("decommission executor", "1")
+        wait_until(lambda: app.namespace.request("GET", "/pods?labelSelector=leaving%3Dyes")["items"], "the pod has the label")
+        app.wait_until(lambda: app.executors == {"1", "2"}, "the early replacement")
+        app.wait_until(lambda: list(app.kubelet.pods) == ["2"], "the removal of the decommissioned pod")
+
+    def test_a_pod_with_an_invalid_image_name_is_replaced_only_after_the_timeout(self):
+        app = self.start({"evenkeel.containerErrorTimeout": "5s"})
+        with app.kubelet.registry_outage("InvalidImageName"):
+            app.kubelet.lose("1", DELETIONS[0])
+            app.wait_until(lambda: app.kubelet.highest_id == 2, "the replacement")
+            app.sleep(3)
+            self.assertEqual(app.kubelet.highest_id, 2)
+            app.wait_until(lambda: app.kubelet.highest_id == 3, "the timeout")
+
+    def test_rebuilds_leave_no_temporary_directories(self):
+        template = self.directory / "served/template.json"
+        template.parent.mkdir()
+        template.write_text(json.dumps({"apiVersion": "v1", "kind": "Pod", "spec": {}}))
+        downloads = []
+
+        class Handler(SimpleHTTPRequestHandler):
+            def log_request(self, *_):
+                downloads.append(len(list(temporary.glob("spark-*"))))
+
+        temporary = self.driver.temporary_directory
+        server = self.enterContext(HTTPServer(("127.0.0.1", 0), partial(Handler, directory=template.parent)))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        url = f"http://127.0.0.1:{server.server_port}/{template.name}"
+        self.start({"kubernetes.executor.podTemplateFile": url, "evenkeel.podRefreshInterval": "1s"})
+        downloads.clear()
+        wait_until(lambda: len(downloads) >= 4, "the template was read four times")
+        self.assertEqual(len(set(downloads)), 1, downloads)
 
     def test_problems_are_logged_once_and_appear_in_the_metrics(self):
         metrics = Path(tempfile.mkdtemp(dir=self.directory))
@@ -178,6 +245,7 @@ class Applications(skips.TestCase):
 
     def test_all_policies_can_be_turned_off(self):
         switches = ("ignoreNodeLosses", "avoidFailingNodes", "drainDisrupted", "replaceEarly", "concurrentCreates", "logExecutorOutput")
+        switches += ("discountFailures",)
         amounts = ("maxFreeRetries", "containerErrorTimeout", "startTimeout", "podRefreshInterval")
         app = self.start({f"evenkeel.{name}": "false" for name in switches} | {f"evenkeel.{name}": "0" for name in amounts})
         pod = self.pod(app)

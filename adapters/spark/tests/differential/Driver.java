@@ -9,12 +9,15 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import org.apache.spark.ExecutorAllocationClient;
 import org.apache.spark.SparkConf;
 import org.apache.spark.TaskFailedReason;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.scheduler.ExecutorDecommissionInfo;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerApplicationEnd;
 import org.apache.spark.scheduler.SparkListenerTaskEnd;
+import scala.Option;
 
 /**
  * Runs one Spark application after another, together with their executors. It reads commands from stdin and writes events
@@ -78,6 +81,13 @@ public final class Driver extends SparkListener {
         break;
       case "disconnect executor":
         disconnect(subject);
+        break;
+      case "signal executor":
+        executors.get(subject).decommissionSelf();
+        break;
+      case "decommission executor":
+        ((ExecutorAllocationClient) context.sc().schedulerBackend())
+            .decommissionExecutor(subject, new ExecutorDecommissionInfo("test", Option.empty()), false, false);
         break;
       case "submit job":
         new Thread(() -> runJob(subject, command.get(2).asInt())).start();

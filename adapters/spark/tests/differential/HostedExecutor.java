@@ -60,6 +60,13 @@ final class HostedExecutor implements RpcEndpoint {
     heartbeats.ask(new Heartbeat(id, new Tuple2[0], blockManager, new scala.collection.mutable.HashMap()), ANY);
   }
 
+  /** Does what the signal of the preStop script causes. Throws if the driver refuses, which would make a real executor exit. */
+  void decommissionSelf() {
+    if (!(Boolean) scheduler.askSync(new CoarseGrainedClusterMessages.ExecutorDecommissioning(id), ANY)) {
+      throw new IllegalStateException("the driver has refused the decommissioning");
+    }
+  }
+
   void finish(long task) {
     SerializerInstance serializer = SparkEnv.get().closureSerializer().newInstance();
     DirectTaskResult result = new DirectTaskResult(serializer.serialize(1L, ANY), EMPTY, new long[0]);

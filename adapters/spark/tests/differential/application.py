@@ -60,8 +60,9 @@ class Observation:
     # The healthy executors that the driver has stopped or deleted.
     released: int = 0
     entered_recovery_mode: bool = False
-    # Since the application started: the executors that have exited with an error, after and before their registration.
+    # The registered executors that have exited with an error since the application started.
     crashes: int = 0
+    # The executors that have exited with an error before they registered.
     failed_starts: int = 0
     # The seconds for which the application survived an endless fault.
     survived: float | None = None

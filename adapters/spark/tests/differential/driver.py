@@ -4,7 +4,9 @@ import json
 import os
 import queue
 import subprocess
+import tempfile
 import threading
+import zipfile
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -22,6 +24,13 @@ JAVA_OPTIONS = [
 COMMAND_TIMEOUT = 600
 
 
+def spark_overlooks_failures() -> bool:
+    """Spark 3.5 counts a failed pod only if the allocator's next round precedes the pod's deletion by the lifecycle manager."""
+    (jar,) = HOME.glob("jars/spark-kubernetes_*.jar")
+    with zipfile.ZipFile(jar) as classes:
+        return b"failureTracker" not in classes.read("org/apache/spark/scheduler/cluster/k8s/ExecutorPodsLifecycleManager.class")
+
+
 class DriverError(Exception):
     """A command failed, or the JVM has exited."""
 
@@ -37,7 +46,8 @@ class Driver:
         self.on_event: Callable[..., None] = lambda *_: None
         self._results: queue.SimpleQueue[str] = queue.SimpleQueue()
         self._lock = threading.Lock()
-        command = [JAVA, *JAVA_OPTIONS, "-cp", f"{HOME}/jars/*:{JAR}:{classes}", "Driver"]
+        self.temporary_directory = Path(tempfile.mkdtemp(dir=log.parent))
+        command = [JAVA, *JAVA_OPTIONS, f"-Djava.io.tmpdir={self.temporary_directory}", "-cp", f"{HOME}/jars/*:{JAR}:{classes}", "Driver"]
         # The settings name the API server. The user's kubeconfig and proxy must not apply.
         env = {key: value for key, value in os.environ.items() if not key.lower().endswith("_proxy")}
         env |= {"KUBECONFIG": str(log.with_name("no-kubeconfig")), "SPARK_LOCAL_IP": "127.0.0.1"}

@@ -55,7 +55,7 @@ class Kubelet:
         self.errors: list[BaseException] = []
         self._namespace, self._driver, self._trace = namespace, driver, trace
         self._failing_starts = 0.0
-        self._registry_is_down = False
+        self._image_error: str | None = None
         self._is_closed = False
         self._worker = ThreadPoolExecutor(1)
         server = namespace.server
@@ -85,8 +85,8 @@ class Kubelet:
         self._failing_starts = 0
 
     @contextmanager
-    def registry_outage(self) -> Iterator[None]:
-        self._registry_is_down = True
+    def registry_outage(self, reason: str = "ErrImagePull") -> Iterator[None]:
+        self._image_error = reason
         yield
         self._submit(self._resume_pulls).result()
 
@@ -139,13 +139,18 @@ class Kubelet:
 
     def _start(self, executor: str) -> None:
         pod = self.pods[executor]
-        if self._registry_is_down:
+        if self._image_error:
             self._trace(f"pod {executor} can't pull its image")
-            self._set_status(pod, "Pending", {"waiting": {"reason": "ErrImagePull", "message": "503 Service Unavailable"}})
+            self._set_status(pod, "Pending", {"waiting": {"reason": self._image_error, "message": "503 Service Unavailable"}})
             return
         pod.started_at = now()
+        updated = self._set_status(pod, "Running", {"running": {"startedAt": pod.started_at}}, startTime=pod.started_at)
+        if not updated or "deletionTimestamp" in updated["metadata"]:
+            # The watch is behind. The allocator has deleted a pending pod, not stopped an executor.
+            self._trace(f"pod {executor} was deleted before it ran")
+            pod.is_doomed = True
+            return
         self._trace(f"pod {executor} running on node {pod.node.rsplit('-', 1)[1]}")
-        self._set_status(pod, "Running", {"running": {"startedAt": pod.started_at}}, startTime=pod.started_at)
         if self._failing_starts > 0:
             self._failing_starts -= 1
             pod.is_doomed = True
@@ -158,7 +163,7 @@ class Kubelet:
             self._driver.call("start executor", executor, pod.node)
 
     def _resume_pulls(self) -> None:
-        self._registry_is_down = False
+        self._image_error = None
         for executor, pod in self.pods.items():
             if pod.node and not (pod.started_at or pod.is_terminating):
                 self._start(executor)
@@ -206,17 +211,19 @@ class Kubelet:
             status["conditions"] = [disruption(loss)]
         self._set_status(pod, "Failed" if loss.exit_code else "Succeeded", {"terminated": state}, **status)
 
-    def _set_status(self, pod: Pod, phase: str, state: dict[str, Any], **status: Any) -> None:
+    def _set_status(self, pod: Pod, phase: str, state: dict[str, Any], **status: Any) -> Any:
         container = {"name": "spark-kubernetes-executor", "image": "spark:1", "imageID": "", "restartCount": 0}
         container |= {"ready": phase == "Running", "state": state}
-        self._request("PATCH", pod, "/status", {"status": {"phase": phase, "containerStatuses": [container], **status}})
+        return self._request("PATCH", pod, "/status", {"status": {"phase": phase, "containerStatuses": [container], **status}})
 
-    def _request(self, method: str, pod: Pod, suffix: str = "", body: Any = None) -> None:
+    def _request(self, method: str, pod: Pod, suffix: str = "", body: Any = None) -> Any:
+        """Returns None if the pod is gone."""
         try:
-            self._namespace.request(method, f"/pods/{pod.name}{suffix}", body)
+            return self._namespace.request(method, f"/pods/{pod.name}{suffix}", body)
         except OSError as error:
             if '"reason":"NotFound"' not in str(error):
                 raise
+            return None
 
 
 def disruption(loss: Loss) -> dict[str, Any]:

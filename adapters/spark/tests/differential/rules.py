@@ -12,11 +12,12 @@ from dataclasses import dataclass, field
 from differential import documented
 from differential.application import Job, Observation
 from differential.losses import Loss
-from differential.sequences import Sequence
+from differential.sequences import MAX_EXTRA_EXECUTORS, Sequence
 from differential.steps import LoseTask
 
 # The "few seconds" of rule 3.
 TOLERANCE = 5
+FAILURE_LIMIT_EXIT_CODE = 11
 
 
 @dataclass
@@ -27,6 +28,8 @@ class Comparison:
     evenkeel: Observation
     # Spark's typical wait in this run. It is added to the tolerance, because it grows with the load on the machine.
     latency: float
+    # Whether this version of Spark counts only a random share of the failed pods.
+    overlooks_failures: bool = False
     violations: list[str] = field(default_factory=list)
     documented: set[str] = field(default_factory=set)
     lag: float = 0
@@ -43,22 +46,31 @@ class Comparison:
 
     def _compare_exits(self) -> None:
         spark, evenkeel = self.spark.exit_code, self.evenkeel.exit_code
-        if spark is None and evenkeel is not None:
+        if evenkeel is None:
+            if spark is not None:
+                self.documented.add(documented.OVERLOOKED_FAILURES if self.overlooks_failures else documented.UNCOUNTED_FAILURES)
+                self._check_failure_bound(free_waves=1)
+        elif spark is None and not (self.overlooks_failures and self.spark.survived):
             self.violations.append(f"rule 1: the driver exited with {evenkeel}, but Spark kept the application")
-        elif spark is not None and evenkeel is None:
-            # Evenkeel discounts failed starts for its speed, and it is less than twice as fast as Spark at replacing them.
-            crashes, failed_starts = self.evenkeel.crashes, self.evenkeel.failed_starts
-            if crashes + failed_starts // 2 > self.sequence.settings.max_executor_failures:
-                self.violations.append(
-                    f"rule 2: Spark ended the application, which had {crashes} crashes and {failed_starts} failed starts"
-                )
-            else:
-                self.documented.add(documented.UNCOUNTED_FAILURES)
-        elif spark != evenkeel:
+        elif evenkeel != (FAILURE_LIMIT_EXIT_CODE if spark is None else spark):
             self.violations.append(f"undocumented: the driver exited with {evenkeel}, but with {spark} under Spark")
         elif self.spark.survived and self.evenkeel.survived + TOLERANCE + self.latency < self.spark.survived:
             times = f"{self.evenkeel.survived:.1f} s, but Spark kept the application for {self.spark.survived:.1f} s"
             self.violations.append(f"rule 1: the driver exited after {times}")
+        elif spark is None:
+            self.documented.add(documented.OVERLOOKED_FAILURES)
+        elif self.evenkeel.survived:
+            # Pods continue to fail while the driver stops.
+            self._check_failure_bound(free_waves=3)
+
+    def _check_failure_bound(self, free_waves: int) -> None:
+        """Checks that Evenkeel has not kept the application beyond the documented number of failures."""
+        if self.overlooks_failures:
+            return  # the bound is a time, and a driver that never exits is stuck
+        crashes, failed_starts, settings = self.evenkeel.crashes, self.evenkeel.failed_starts, self.sequence.settings
+        counted = max(0, failed_starts - free_waves * (settings.executors + MAX_EXTRA_EXECUTORS)) // documented.FAILED_STARTS_PER_FAILURE
+        if crashes + counted > settings.max_executor_failures + (self.evenkeel.exit_code is not None):
+            self.violations.append(f"rule 2: Spark ended the application, which had {crashes} crashes and {failed_starts} failed starts")
 
     def _compare_jobs(self, spark: Job, evenkeel: Job, losses: tuple[Loss, ...]) -> None:
         if self.spark.exit_code is not None:

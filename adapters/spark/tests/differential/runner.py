@@ -11,7 +11,7 @@ from pathlib import Path
 from api_server import ApiServer
 from differential.application import Application, CannotContinueError, Observation
 from differential.cluster import Namespace
-from differential.driver import Driver, DriverError
+from differential.driver import Driver, DriverError, spark_overlooks_failures
 from differential.rules import Comparison
 from differential.sequences import MAX_EXTRA_EXECUTORS, Sequence
 from differential.steps import Step
@@ -92,7 +92,7 @@ class Runner:
                 assert not app.kubelet.errors, app.kubelet.errors
             spark_waits += spark.observation.waits.values()
             latency = statistics.median_low(spark_waits or [0])
-            comparison = Comparison(sequence, number, spark.observation, evenkeel.observation, latency)
+            comparison = Comparison(sequence, number, spark.observation, evenkeel.observation, latency, spark_overlooks_failures())
             result.steps_run = number
             result.violations += [f"step {number}: {violation}" for violation in comparison.violations]
             result.documented |= comparison.documented
@@ -103,7 +103,7 @@ class Runner:
 
 def run_step(app: Application, number: int, step: Step) -> None:
     observation = app.observation = Observation()
-    released = app.kubelet.released
+    released, failed_starts = app.kubelet.released, app.kubelet.failed_starts
     app.trace(f"STEP {number}")
     with suppress(CannotContinueError):
         try:
@@ -114,7 +114,7 @@ def run_step(app: Application, number: int, step: Step) -> None:
         except DriverError:
             app.sleep(EXIT_SECONDS)  # commands fail while the application stops
             raise
-    observation.crashes, observation.failed_starts = app.kubelet.crashes, app.kubelet.failed_starts
+    observation.crashes, observation.failed_starts = app.kubelet.crashes, app.kubelet.failed_starts - failed_starts
     observation.released = app.kubelet.released - released
 
 

@@ -5,9 +5,12 @@ import time
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from itertools import groupby
+from typing import NoReturn
 
-from differential.application import IDLE_TIMEOUT, POD_PREFIX, Application
+from differential import documented
+from differential.application import IDLE_TIMEOUT, POD_PREFIX, Application, CannotContinueError
 from differential.cluster import DENIALS
+from differential.driver import spark_overlooks_failures
 from differential.losses import DELETIONS, Loss
 
 # The faults under which the API server refuses to create pods.
@@ -122,6 +125,8 @@ class FailUntilExit:
                 for executor in app.oldest_executors():
                     app.kubelet.lose(executor, DELETIONS[0])
                 app.submit(app.settings.executors + self.extra)
+                if not app.uses_evenkeel and spark_overlooks_failures():
+                    self._outlast_documented_bound(app)
                 app.wait_until(lambda: self._is_exit_certain(app), "the failure limit", 2 * IDLE_TIMEOUT)
         finally:
             app.observation.survived = time.monotonic() - started
@@ -131,6 +136,15 @@ class FailUntilExit:
     def _is_exit_certain(app: Application) -> bool:
         """Spark counts every crash and failed start, so the last one decides its exit, however late a busy driver notices it."""
         return not app.uses_evenkeel and app.kubelet.crashes + app.kubelet.failed_starts > app.settings.max_executor_failures
+
+    @staticmethod
+    def _outlast_documented_bound(app: Application) -> NoReturn:
+        """A Spark that overlooks failures may never exit, so the step ends where Evenkeel is documented to give up."""
+        before, limit = app.kubelet.failed_starts, app.settings.max_executor_failures
+        app.wait_until(lambda: app.kubelet.failed_starts - before > limit, "the failure limit")
+        app.sleep(documented.OVERLOOKED_SECONDS)
+        app.wait_until(lambda: app.kubelet.failed_starts - before > 2 * limit, "twice the failure limit")
+        raise CannotContinueError
 
 
 Step = LoseTask | Shortage | FailUntilExit

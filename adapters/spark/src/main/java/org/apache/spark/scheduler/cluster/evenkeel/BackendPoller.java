@@ -17,14 +17,16 @@ import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
 final class BackendPoller {
   private final CoarseGrainedSchedulerBackend backend;
   private final ExecutorTracker executors;
+  private final FailureLimit failureLimit;
   private final Timer timer;
   /** How long an executor that Spark has removed may take to exit before its pod is deleted. */
   private final Duration gracePeriod;
   private Set<String> lastRegistered = Set.of();
 
-  BackendPoller(SparkConf conf, CoarseGrainedSchedulerBackend backend, ExecutorTracker executors, Timer timer) {
+  BackendPoller(SparkConf conf, CoarseGrainedSchedulerBackend backend, ExecutorTracker executors, FailureLimit failureLimit, Timer timer) {
     this.backend = backend;
     this.executors = executors;
+    this.failureLimit = failureLimit;
     this.timer = timer;
     this.gracePeriod = Duration.ofMillis(conf.getTimeAsMs("spark.kubernetes.dynamicAllocation.deleteGracePeriod", "5s"));
   }
@@ -40,8 +42,9 @@ final class BackendPoller {
     List<String> added = difference(registered, lastRegistered);
     if (!added.isEmpty()) {
       executors.onRegistered(added);
+      failureLimit.onRegistered();
     }
-    decommissioning.forEach(executors::release);
+    decommissioning.forEach(executors::onDecommissioning);
     difference(lastRegistered, registered).forEach(this::onRemoved);
     lastRegistered = registered;
   }

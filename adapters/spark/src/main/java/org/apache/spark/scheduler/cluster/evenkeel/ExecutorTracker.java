@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -42,13 +43,15 @@ final class ExecutorTracker {
   private final LossLog lossLog;
   /** The {@code started} notice of each executor, keyed by executor number, which is the executor's id in Spark. */
   private final Map<String, JsonNode> startNotices = new ConcurrentHashMap<>();
-  /** Executors that have registered and have not been reported lost. */
-  private final Set<String> registeredIds = ConcurrentHashMap.newKeySet();
+  /** The profile id of each executor that has registered and has not been reported lost. */
+  private final Map<String, Integer> registered = new ConcurrentHashMap<>();
   private final LostExecutors lost = new LostExecutors();
   /** Executors that are being removed, with the operation that removes them: {@code release} or {@code kill}. */
   private final Map<String, String> pendingRemovals = new ConcurrentHashMap<>();
   /** Executors that Spark itself is decommissioning or stopping, and that need no drain. */
   private final Set<String> releasedBySpark = ConcurrentHashMap.newKeySet();
+  /** The loss reason of each executor that is expected to decommission itself. */
+  private final Map<String, String> decommissionReasons = new ConcurrentHashMap<>();
   private volatile Consumer<String> onDisrupted = id -> drain(id, "Evenkeel: the executor is being evicted, preempted or deleted");
 
   ExecutorTracker(FleetManager manager, CoarseGrainedSchedulerBackend backend, TaskSchedulerImpl scheduler,
@@ -77,6 +80,14 @@ final class ExecutorTracker {
     return lost.contains(id);
   }
 
+  /** Returns how many executors the profiles lack. As in Spark's allocator, one that is leaving counts until it has exited. */
+  int missing() {
+    Map<Integer, Integer> counts = new HashMap<>();
+    registered.values().forEach(profile -> counts.merge(profile, 1, Integer::sum));
+    long missing = manager.groups.all().stream().mapToLong(group -> Math.max(0, group.target - counts.getOrDefault(group.profile.id(), 0))).sum();
+    return (int) Math.min(missing, Integer.MAX_VALUE);
+  }
+
   /** Returns why the executor was lost, or null. */
   String lossDescription(String id) {
     return lost.reason(id);
@@ -96,10 +107,11 @@ final class ExecutorTracker {
         remove.accept(id, new ExecutorExited(-1, false, "Evenkeel: " + lossDescription(id)));
         continue;
       }
-      registeredIds.add(id);
+      int profile = backend.getExecutorResourceProfileId(id);
+      registered.put(id, profile);
       forgetIfLost(id);
       numbers.add(id);
-      Group group = manager.groups.get(backend.getExecutorResourceProfileId(id));
+      Group group = manager.groups.get(profile);
       if (group != null) {
         group.onExecutorStarted();
       }
@@ -137,6 +149,12 @@ final class ExecutorTracker {
       forgetIfLost(id);
       post(id, "release", null);
     }
+  }
+
+  /** Reports that Spark is decommissioning the executor, for whatever reason. */
+  void onDecommissioning(String id) {
+    release(id);
+    applyDecommissionReason(id);
   }
 
   /** Deletes the executors immediately. */
@@ -214,7 +232,7 @@ final class ExecutorTracker {
 
   private void onLost(String id, JsonNode notice) {
     JsonNode startNotice = startNotices.get(id);
-    ExecutorLoss loss = new ExecutorLoss(notice, startNotice, registeredIds.contains(id) || isRegistered(id), redactor);
+    ExecutorLoss loss = new ExecutorLoss(notice, startNotice, registered.containsKey(id) || isRegistered(id), redactor);
     boolean isNew = lost.add(id, policies.isAllocator ? loss.description : lossLog.describe(loss));
     forget(id);
     if (!isNew) {
@@ -240,7 +258,8 @@ final class ExecutorTracker {
 
   private void forget(String id) {
     startNotices.remove(id);
-    registeredIds.remove(id);
+    registered.remove(id);
+    decommissionReasons.remove(id);
     pendingRemovals.remove(id);
     releasedBySpark.remove(id);
   }
@@ -271,11 +290,21 @@ final class ExecutorTracker {
     }
   }
 
-  /** Sets the loss reason of an executor that is already decommissioning, for example after its preStop script. */
+  /** Sets the loss reason of an executor that is decommissioning or will be, for example through its preStop script. */
   void explainDecommission(String id, String message) {
+    decommissionReasons.put(id, message);
+    applyDecommissionReason(id);
+    forgetIfLost(id);
+  }
+
+  private void applyDecommissionReason(String id) {
+    if (!decommissionReasons.containsKey(id)) {
+      return;
+    }
     synchronized (backend) {
       Option<ExecutorDecommissionInfo> current = backend.executorsPendingDecommission().get(id);
-      if (current.isDefined()) {
+      String message = current.isDefined() ? decommissionReasons.remove(id) : null;
+      if (message != null) {
         backend.executorsPendingDecommission().put(id, new ExecutorDecommissionInfo(message, current.get().workerHost()));
       }
     }
@@ -293,7 +322,7 @@ final class ExecutorTracker {
   void onRestarted() {
     ArrayNode ids = Fleet.JSON.createArrayNode();
     // Use Evenkeel's executor ids, because the restarted process may not know the executor numbers yet.
-    registeredIds.stream().filter(this::isRegistered).map(this::evenkeelId).filter(id -> id != null).forEach(ids::add);
+    registered.keySet().stream().filter(this::isRegistered).map(this::evenkeelId).filter(id -> id != null).forEach(ids::add);
     manager.requests.post("/v1/executors", Fleet.JSON.createObjectNode().set("registered", ids));
   }
 }

@@ -1,10 +1,15 @@
 package org.apache.spark.scheduler.cluster.evenkeel;
 
+import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.apache.spark.SparkConf;
+import org.apache.spark.SparkContext;
 import org.apache.spark.deploy.ExecutorFailureTracker;
-import org.apache.spark.deploy.k8s.Config;
+import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.apache.spark.scheduler.cluster.k8s.ExecutorPodsAllocator;
+import org.apache.spark.scheduler.cluster.k8s.ExecutorPodsLifecycleManager;
 import org.apache.spark.util.Clock;
 import org.apache.spark.util.SparkExitCode;
 import org.apache.spark.util.SystemClock;
@@ -14,38 +19,45 @@ import org.slf4j.LoggerFactory;
 /**
  * Enforces spark.executor.maxNumFailures. Spark's own check depends on its pod watch, which is turned off.
  *
- * <p>Evenkeel creates pods faster than Spark's allocator, so a brief fault fails more of them. To survive every fault that
- * Spark survives, this class counts failed starts and rejected pods no faster than Spark's allocator could produce them.
+ * <p>Spark 3.5 counts only the failed pods that still exist at the allocator's next round, while another thread deletes them.
+ * Depending on the timing of the two, it counts anything from none to all. On such versions, this class ends only an
+ * application that keeps losing executors without completing any task.
  */
 final class FailureLimit {
   private static final Logger LOG = LoggerFactory.getLogger(FailureLimit.class);
-  /** Bounds how long the failed starts so far can exempt later ones. */
-  private static final long MAX_LEAD_MS = 60_000;
+  /** Where Spark overlooks failures: the multiple of the limit that is tolerated, and for how long the limit may be exceeded. */
+  private static final long OVERLOOKED_FACTOR = 2;
+  private static final long OVERLOOKED_GRACE_MS = 60_000;
 
-  private final ExecutorFailureTracker failures;
+  private final SparkConf conf;
   private final Clock clock;
   private final int limit;
-  private final boolean countsRejections;
+  /** Evaluated only when needed, because the inspection of Spark's class would slow down the startup. */
+  private final BooleanSupplier countsRejections;
+  private final boolean overlooksFailures;
   private final boolean countsNodeLosses;
-  private final int batchSize;
-  private final long batchDelayMs;
-  /** The earliest time at which Spark's allocator could have seen another failed start, and another rejection. */
-  private double nextFailedStartMs = Double.NEGATIVE_INFINITY;
-  private long nextRejectionMs = Long.MIN_VALUE;
+  /** Null if all failures count. */
+  private final FailureDiscount discount;
+  private ExecutorFailureTracker failures;
+  private volatile boolean hasTaskSucceeded;
+  /** Since when the count has been above the limit, or null. */
+  private Long aboveLimitSinceMs;
   private boolean exceeded;
 
   FailureLimit(SparkConf conf) {
-    this(conf, new SystemClock(), sparkCountsRejections());
+    this(conf, new SystemClock(), FailureLimit::sparkCountsRejections, sparkOverlooksFailures());
   }
 
-  FailureLimit(SparkConf conf, Clock clock, boolean countsRejections) {
+  FailureLimit(SparkConf conf, Clock clock, BooleanSupplier countsRejections, boolean overlooksFailures) {
+    Policies policies = new Policies(conf);
+    this.conf = conf;
     this.failures = new ExecutorFailureTracker(conf, clock);
     this.clock = clock;
     this.limit = ExecutorFailureTracker.maxNumExecutorFailures(conf);
     this.countsRejections = countsRejections;
-    this.countsNodeLosses = !new Policies(conf).ignoresNodeLosses;
-    this.batchSize = (Integer) conf.get(Config.KUBERNETES_ALLOCATION_BATCH_SIZE());
-    this.batchDelayMs = (Long) conf.get(Config.KUBERNETES_ALLOCATION_BATCH_DELAY());
+    this.overlooksFailures = overlooksFailures && policies.discountsFailures;
+    this.countsNodeLosses = !policies.ignoresNodeLosses;
+    this.discount = policies.discountsFailures ? new FailureDiscount(conf, clock) : null;
   }
 
   /** Spark counts rejected pods from 4.2. */
@@ -53,9 +65,38 @@ final class FailureLimit {
     return Stream.of(ExecutorPodsAllocator.class.getDeclaredMethods()).anyMatch(method -> method.getName().equals("registerPodCreationFailure"));
   }
 
+  /** Later versions count failed pods in the class that deletes them, and so miss none. */
+  private static boolean sparkOverlooksFailures() {
+    return Stream.of(ExecutorPodsLifecycleManager.class.getDeclaredFields()).noneMatch(field -> field.getType() == ExecutorFailureTracker.class);
+  }
+
+  /** Follows the application's tasks, if the limit depends on them. */
+  void attach(SparkContext sc) {
+    if (overlooksFailures) {
+      sc.listenerBus().addToManagementQueue(new SparkListener() {
+        @Override
+        public void onTaskEnd(SparkListenerTaskEnd end) {
+          if (end.taskInfo().successful()) {
+            onTaskSucceeded();
+          }
+        }
+      });
+    }
+  }
+
+  void onTaskSucceeded() {
+    hasTaskSucceeded = true;
+  }
+
+  synchronized void onRegistered() {
+    if (discount != null) {
+      discount.onRegistered();
+    }
+  }
+
   /** Counts the loss if it is a failure. Above the limit, exits the driver with the same message and status as Spark. */
-  synchronized void onLoss(ExecutorLoss loss, int target) {
-    if (!exceeded && isExceededBy(loss, target)) {
+  synchronized void onLoss(ExecutorLoss loss, IntSupplier missing) {
+    if (!exceeded && isExceededBy(loss, missing)) {
       exceeded = true;
       LOG.error("Max number of executor failures ({}) reached; the last one: {}", limit, loss.description);
       // System.exit blocks until Spark's shutdown hook has stopped the fleet.
@@ -63,46 +104,40 @@ final class FailureLimit {
     }
   }
 
-  /** Counts the loss if it is a failure, and returns whether the limit is exceeded. {@code target} covers all profiles. */
-  boolean isExceededBy(ExecutorLoss loss, int target) {
+  /**
+   * Counts the loss if it is a failure, and returns whether the limit is exceeded. {@code missing} gives the number of
+   * executors that Spark's allocator would be creating.
+   */
+  boolean isExceededBy(ExecutorLoss loss, IntSupplier missing) {
     // The tracker keeps a timestamp for each failure, which would only leak memory without a limit.
-    if (limit == Integer.MAX_VALUE || !counts(loss, target)) {
+    if (limit == Integer.MAX_VALUE || !counts(loss, missing)) {
       return false;
+    }
+    if (overlooksFailures && hasTaskSucceeded) {
+      hasTaskSucceeded = false;
+      failures = new ExecutorFailureTracker(conf, clock);
+      aboveLimitSinceMs = null;
     }
     failures.registerExecutorFailure();
-    return failures.numFailedExecutors() > limit;
+    int count = failures.numFailedExecutors();
+    return overlooksFailures ? isFarAboveLimit(count) : count > limit;
   }
 
-  private boolean counts(ExecutorLoss loss, int target) {
-    if (loss.isRejection) {
-      return countsRejections && admitRejection();
-    }
-    boolean hasFailed = loss.isFailure || (loss.isNodeLoss && countsNodeLosses);
-    return hasFailed && (loss.hadRegistered || admitFailedStart(loss.runTime.toMillis(), target));
-  }
-
-  /** Spark's allocator ends a round at the first rejection. */
-  private boolean admitRejection() {
+  private boolean isFarAboveLimit(int count) {
     long now = clock.nanoTime() / 1_000_000;
-    if (now < nextRejectionMs) {
+    if (count <= limit) {
+      aboveLimitSinceMs = null;
       return false;
     }
-    nextRejectionMs = now + batchDelayMs;
-    return true;
+    if (aboveLimitSinceMs == null) {
+      aboveLimitSinceMs = now;
+    }
+    return count > OVERLOOKED_FACTOR * limit && now - aboveLimitSinceMs >= OVERLOOKED_GRACE_MS;
   }
 
-  /**
-   * Spark's allocator creates one batch per round, and replaces a failed pod only in the next round. Each of its
-   * {@code target} pods can therefore fail once per cycle, which is the pod's run time plus a round.
-   */
-  private boolean admitFailedStart(long runTimeMs, int target) {
-    long now = clock.nanoTime() / 1_000_000;
-    if (now < nextFailedStartMs) {
-      return false;
-    }
-    double cycleMs = runTimeMs + batchDelayMs;
-    double intervalMs = Math.max(cycleMs / Math.max(1, target), (double) batchDelayMs / batchSize);
-    nextFailedStartMs = Math.min(Math.max(nextFailedStartMs, now - cycleMs) + intervalMs, now + MAX_LEAD_MS);
-    return true;
+  private boolean counts(ExecutorLoss loss, IntSupplier missing) {
+    boolean hasFailed = loss.isRejection ? countsRejections.getAsBoolean() : loss.isFailure || (loss.isNodeLoss && countsNodeLosses);
+    boolean isDiscounted = discount != null && (loss.isRejection || !loss.hadRegistered);
+    return hasFailed && (!isDiscounted || discount.counts(loss, missing.getAsInt()));
   }
 }

@@ -63,11 +63,6 @@ final class Groups {
     return groups.values();
   }
 
-  /** Returns the sum of all targets. */
-  int totalTarget() {
-    return groups.values().stream().mapToInt(group -> group.target).sum();
-  }
-
   /** Returns the group with this name, or all groups if the name is missing. */
   List<Group> named(JsonNode name) {
     return groups.values().stream().filter(group -> name.isMissingNode() || group.name().equals(name.asText())).collect(Collectors.toList());

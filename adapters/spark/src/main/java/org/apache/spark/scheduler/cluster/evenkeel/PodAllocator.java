@@ -17,7 +17,6 @@ import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
 import org.apache.spark.SparkException;
 import org.apache.spark.deploy.k8s.KubernetesConf;
-import org.apache.spark.deploy.k8s.submit.KubernetesClientUtils;
 import org.apache.spark.resource.ResourceProfile;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerApplicationEnd;
@@ -69,15 +68,11 @@ public final class PodAllocator {
     this.driverPod = driverPod;
     // Both steps are slow in a cold JVM, so run them while Spark builds the pod.
     FutureTask<?> binary = inBackground("evenkeel-unpack", () -> Binary.find(conf));
+    // This also opens the connection on which Spark creates the ConfigMap that the executors wait for.
     FutureTask<?> permissions = inBackground("evenkeel-permissions", () -> {
       Permissions.checkPods(client);
       return null;
     });
-    if (driverPod.isEmpty()) {
-      // Without a driver pod, the client's first request would be for the ConfigMap, which the executors wait for.
-      String configMap = KubernetesClientUtils.configMapNameExecutor();
-      inBackground("evenkeel-connect", () -> client.configMaps().withName(configMap).get());
-    }
     name = FleetManager.uniqueName(conf.get("spark.app.name"));
     failureLimit = new FailureLimit(conf);
     recoveryMode = new RecoveryMode(conf);
@@ -138,9 +133,10 @@ public final class PodAllocator {
     // Spark has read both by now. An application may reuse its settings for another SparkContext.
     conf.remove(WATCHER).remove(POLLING);
     executors = manager.attach(backend, scheduler, backend::doRemoveExecutor, this::onLoss);
-    executors.setDisruptionHandler(new PodDisruptions(conf, executors, this::readPod)::onDisrupted);
+    executors.setDisruptionHandler(new PodDisruptions(conf, executors, manager.timer, this::readPod)::onDisrupted);
+    failureLimit.attach(sc);
     PodRefresher.start(conf, pods, manager);
-    BackendPoller poller = new BackendPoller(conf, backend, executors, manager.timer);
+    BackendPoller poller = new BackendPoller(conf, backend, executors, failureLimit, manager.timer);
     manager.timer.every(POLL_INTERVAL, () -> {
       if (sc.isStopped()) {
         onContextStopped();
@@ -209,7 +205,7 @@ public final class PodAllocator {
   }
 
   private void onLoss(ExecutorLoss loss) {
-    failureLimit.onLoss(loss, manager.groups.totalTarget());
+    failureLimit.onLoss(loss, executors::missing);
     recoveryMode.afterLoss(manager, executors);
   }
 

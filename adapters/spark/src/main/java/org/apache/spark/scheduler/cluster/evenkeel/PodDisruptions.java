@@ -2,6 +2,7 @@ package org.apache.spark.scheduler.cluster.evenkeel;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodCondition;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Function;
@@ -13,60 +14,81 @@ import org.slf4j.LoggerFactory;
 /**
  * Drains the executors whose pods the cluster is removing. Spark replaces the loss reason of a drained executor with the
  * drain's message, so this class first reads the cause from the pod.
+ *
+ * <p>With spark.decommission.enabled, the pod's preStop script signals the executor to decommission itself. If the driver does
+ * the same at that moment, it refuses the executor's request, the signal counts as unhandled, and the executor exits at once.
+ * This class then only supplies the cause, and drains the executor only if its pod is not deleted after all.
  */
 final class PodDisruptions {
   private static final Logger LOG = LoggerFactory.getLogger(PodDisruptions.class);
   private static final Set<String> CONDITIONS = Set.of("DisruptionTarget", "TerminationTarget");
   /** Disruptions that fail the pod. Spark never charges a drained executor's tasks, so a drain would evade the bound on free retries. */
   private static final Set<String> NODE_LOSSES = Set.of("TerminationByKubelet", "DeletionByPodGC");
+  /** How long after the announcement of a disruption the pod's deletion is expected. */
+  private static final Duration DELETION_TIMEOUT = Duration.ofSeconds(10);
 
   /** Its threads end when they are idle. */
   private final ExecutorService threads = ThreadUtils.newDaemonCachedThreadPool("evenkeel-disruptions", 4, 10);
   private final ExecutorTracker executors;
   private final Function<String, Pod> pods;
+  private final Timer timer;
   private final boolean isEnabled;
+  private final boolean hasPreStopScript;
   private final Redactor redactor;
 
   /** {@code pods} reads an executor's pod, and returns null if it does not exist. */
-  PodDisruptions(SparkConf conf, ExecutorTracker executors, Function<String, Pod> pods) {
+  PodDisruptions(SparkConf conf, ExecutorTracker executors, Timer timer, Function<String, Pod> pods) {
     this.executors = executors;
     this.pods = pods;
     this.isEnabled = new Policies(conf).drainsDisrupted;
+    this.timer = timer;
+    this.hasPreStopScript = conf.getBoolean("spark.decommission.enabled", false);
     this.redactor = new Redactor(conf);
   }
 
   void onDisrupted(String id) {
     if (isEnabled) {
-      threads.execute(() -> drain(id));
+      threads.execute(() -> handle(id, false));
     }
   }
 
-  private void drain(String id) {
+  private void handle(String id, boolean isOverdue) {
     Pod pod;
     try {
       pod = pods.apply(id);
     } catch (RuntimeException e) {
       LOG.debug("Failed to read the pod of executor {}", id, e);
-      executors.drain(id, "Evenkeel: the cluster is removing its pod");
+      drain(id, "Evenkeel: the cluster is removing its pod", false);
       return;
     }
     if (pod == null) {
       return; // The lost notice will give the cause.
     }
+    boolean isDeleted = pod.getMetadata().getDeletionTimestamp() != null;
+    String message = isDeleted ? "Evenkeel: another client deleted its pod" : "Evenkeel: its disruption was announced";
+    boolean isNodeLoss = false;
     for (PodCondition condition : pod.getStatus().getConditions()) {
       if (CONDITIONS.contains(condition.getType()) && "True".equals(condition.getStatus())) {
-        String message = "Evenkeel: its pod is disrupted (" + condition.getReason() + ")"
+        message = "Evenkeel: its pod is disrupted (" + condition.getReason() + ")"
             + (condition.getMessage() == null ? "" : ": " + redactor.message(condition.getMessage()));
-        if (NODE_LOSSES.contains(String.valueOf(condition.getReason()))) {
-          executors.explainDecommission(id, message);
-        } else {
-          executors.drain(id, message);
-        }
-        return;
+        isNodeLoss = NODE_LOSSES.contains(String.valueOf(condition.getReason()));
+        break;
       }
     }
-    executors.drain(id, pod.getMetadata().getDeletionTimestamp() == null
-        ? "Evenkeel: its disruption was announced"
-        : "Evenkeel: another client deleted its pod");
+    if (isNodeLoss || (isDeleted && hasPreStopScript)) {
+      executors.explainDecommission(id, message);
+    } else {
+      drain(id, message, isOverdue);
+    }
+  }
+
+  /** Drains the executor, unless its preStop script may be about to run. In that case, checks the pod again later. */
+  private void drain(String id, String message, boolean isOverdue) {
+    if (isOverdue || !hasPreStopScript) {
+      executors.drain(id, message);
+    } else if (!executors.isLost(id)) {
+      executors.explainDecommission(id, message);
+      timer.after(DELETION_TIMEOUT, () -> threads.execute(() -> handle(id, true)));
+    }
   }
 }

@@ -18,6 +18,7 @@ final class Policies {
   final boolean isAllocator;
   final int maxFreeRetries;
   final boolean ignoresNodeLosses;
+  final boolean discountsFailures;
   final boolean avoidsFailingNodes;
   final boolean drainsDisrupted;
   final boolean replacesEarly;
@@ -37,6 +38,7 @@ final class Policies {
     isAllocator = conf.get("spark.master", "").startsWith("k8s:");
     maxFreeRetries = count(conf, MAX_FREE_RETRIES, 3);
     ignoresNodeLosses = conf.getBoolean(PREFIX + "ignoreNodeLosses", true);
+    discountsFailures = conf.getBoolean(PREFIX + "discountFailures", true);
     avoidsFailingNodes = conf.getBoolean(AVOID_FAILING_NODES, true);
     drainsDisrupted = conf.getBoolean(PREFIX + "drainDisrupted", true);
     replacesEarly = conf.getBoolean(PREFIX + "replaceEarly", true);
