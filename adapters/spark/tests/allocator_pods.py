@@ -88,7 +88,8 @@ with start({"executor.cores": 2, "kubernetes.executor.request.cores": 1}) as sc:
         fail(pod, 52)
         wait_until(lambda: [cores(pod) for pod in pods(sc).values()] == ["1"])
 
-sc = start({"executor.maxNumFailures": 1, "kubernetes.executor.label.app": "failing"})
+# Simulated executors never register, so their failures would be discounted.
+sc = start({"executor.maxNumFailures": 1, "evenkeel.discountFailures": "false", "kubernetes.executor.label.app": "failing"})
 for number in "12":
     fail(running(sc, number)[number], 137, reason="Evicted", message="The node was low on resource: memory.")
 fail(running(sc, "3")["3"])

@@ -31,7 +31,9 @@ class Faults(Case):
     def test_allocation_resumes_after_each_fault(self):
         out, log = self.assert_succeeds(self.submit("child_faults.py", command=None, **{"driver.extraClassPath": "."}), 900)
         self.assertEqual(len(out.splitlines()), 8, out)
-        self.assertEqual(log.count("No executors are added or replaced until Evenkeel runs again"), 2, "once per outage")
+        outages = [line for line in log.splitlines() if "No executors are added or replaced until Evenkeel runs again" in line]
+        # A SIGKILL of the test may hit a process that is still starting, which is a further outage.
+        self.assertEqual(len([line for line in outages if "exit status 137" not in line]), 2, outages)
         self.assertIn("Evenkeel does not respond; restarting it", log)
 
     def test_a_full_disk_does_not_stop_allocation(self):
