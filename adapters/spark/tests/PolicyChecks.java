@@ -234,7 +234,8 @@ public final class PolicyChecks {
   private static long msUntilExit(SparkConf conf, boolean countsRejections, ExecutorLoss loss, int missing, int burst, int periodMs,
       int timeoutMs) {
     ManualClock clock = new ManualClock(0);
-    FailureLimit limit = new FailureLimit(conf.set("spark.executor.maxNumFailures", String.valueOf(LIMIT)), clock, () -> countsRejections, false);
+    conf.set("spark.executor.maxNumFailures", String.valueOf(LIMIT));
+    FailureLimit limit = new FailureLimit(conf, clock, () -> countsRejections, false);
     for (; clock.getTimeMillis() < timeoutMs; clock.advance(periodMs)) {
       for (int index = 0; index < burst; index++) {
         if (limit.isExceededBy(loss, () -> missing)) {

@@ -84,7 +84,8 @@ final class ExecutorTracker {
   int missing() {
     Map<Integer, Integer> counts = new HashMap<>();
     registered.values().forEach(profile -> counts.merge(profile, 1, Integer::sum));
-    long missing = manager.groups.all().stream().mapToLong(group -> Math.max(0, group.target - counts.getOrDefault(group.profile.id(), 0))).sum();
+    long missing = manager.groups.all().stream()
+        .mapToLong(group -> Math.max(0, group.target - counts.getOrDefault(group.profile.id(), 0))).sum();
     return (int) Math.min(missing, Integer.MAX_VALUE);
   }
 

@@ -27,7 +27,8 @@ final class TemplateDirs implements AutoCloseable {
   }
 
   private Set<File> list() {
-    File[] dirs = location.isEmpty() ? null : new File(System.getProperty("java.io.tmpdir")).listFiles((parent, name) -> name.startsWith("spark-"));
+    File root = new File(System.getProperty("java.io.tmpdir"));
+    File[] dirs = location.isEmpty() ? null : root.listFiles((parent, name) -> name.startsWith("spark-"));
     return dirs == null ? new HashSet<>() : new HashSet<>(List.of(dirs));
   }
 
