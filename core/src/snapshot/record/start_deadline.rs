@@ -141,7 +141,8 @@ impl Executor {
         let stuck = waiting.and_then(|waiting| {
             let reason = waiting.reason.clone()?;
             // SERVICE: the replacement would fail in the same way, so the pod stays to show why.
-            if waiting.permanent && !self.is_in_service(config) {
+            if waiting.permanent && !growing.tolerate_invalid_images && !self.is_in_service(config)
+            {
                 return Some((Time(0), reason));
             }
             let timeout = growing.image_pull_patience?;
