@@ -49,7 +49,7 @@ def test_hpa_scale_in_rollout_and_killed_operator_lose_no_task(queue, tmp_path):
         apply(workers, external_metrics.autoscaler(workers, max_replicas=5, stabilization_seconds=0))
         queue.start("a", "b", "c")
 
-        # Scale-in. Two workers are told to stop, and no longer count in `status.replicas`, by which the HPA divides.
+        # Scale-in. Two workers receive `stop`, and no longer count in `status.replicas`, by which the HPA divides.
         metric.value = 1
         until("the HPA scales in", lambda: replicas() == 1)
         generation, reads = get("fleet tasks")["metadata"]["generation"], metric.reads

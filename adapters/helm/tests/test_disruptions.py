@@ -84,6 +84,9 @@ def test_broker_restart_repeats_no_more_tasks_than_in_a_deployment(tmp_path):
             keep_busy_until(queues, "short tasks run too", lambda: all(queue.counts("finished") for queue in queues))
             ours.broker.shutdown(save=True)
         with redis_server(tmp_path, BROKER_PORT):
+            # Celery 5.7 reconnects only after its running tasks have finished, with or without Evenkeel.
+            for queue in queues:
+                queue.finish("long")
             submitted = len(ours.submitted)
             keep_busy_until(queues, "the workers have reconnected", lambda: len(ours.submitted) > submitted + 5)
             for queue in queues:

@@ -44,7 +44,8 @@ def draining():
 
 def drain_node_of(pod):
     """Drains only the Fleets' pods, because the examples' servers have a single replica."""
-    return running("kubectl", "drain", get(f"pod {pod}")["spec"]["nodeName"], "--pod-selector=evenkeel.dev/fleet")
+    node = get(f"pod {pod}")["spec"]["nodeName"]
+    return running("kubectl", "drain", node, "--pod-selector=evenkeel.dev/fleet", "--delete-emptydir-data")
 
 
 def restart_workers(name):

@@ -56,7 +56,7 @@ def test_crashed_sidecar_and_worker_restart_in_place():
     )
     assert pods("kept") == [both[0]]
 
-    # The worker exits when it is told to stop, while its sidecar keeps running.
+    # The worker exits when it receives `stop`, while its sidecar keeps running.
     sh("kubectl scale fleet/kept --replicas=0")
     until("the pod is deleted", lambda: not pods("kept"), timeout=90)
 

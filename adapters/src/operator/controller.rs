@@ -244,7 +244,7 @@ impl Controller {
             if !sources.covers(worker.template()) {
                 self.silent_templates.insert(worker.template());
             } else if status.are_all_workers_ready() && !worker.is_registered() {
-                // A busy worker may not report for hours, and the Fleet would be unready meanwhile.
+                // A busy worker may not report for hours, and the Fleet would be unready until then.
                 let _ = self.handle().busy(id);
             }
         }

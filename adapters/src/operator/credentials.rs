@@ -14,7 +14,7 @@ use evenkeel_core::{ExecutorId, Uid};
 use ring::digest::{SHA256, digest};
 use serde_json::{Value, json};
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, btree_map::Entry},
     sync::Mutex,
     time::Duration,
 };
@@ -158,11 +158,11 @@ impl Credentials {
     /// Returns whether `token` is the one that the worker's pod was created with.
     pub async fn verify(&self, id: ExecutorId, token: &[u8]) -> Result<bool, ObjectError> {
         let mut digests = self.digests.lock().await;
-        if !digests.contains_key(&id) {
-            let digest = digest_of(&self.pods.get(id).await?);
-            digests.insert(id, digest);
-        }
-        let expected = digests.get(&id).and_then(Option::as_ref);
+        let expected = match digests.entry(id) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(unknown) => unknown.insert(digest_of(&self.pods.get(id).await?)),
+        };
+        let expected = expected.as_ref();
         Ok(expected.is_some_and(|it| constant_time_eq(it.as_bytes(), sha256(token).as_bytes())))
     }
 

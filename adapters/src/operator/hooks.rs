@@ -1,4 +1,4 @@
-//! What the operator adds when a Fleet's pod is created, and when its worker reports.
+//! The operator's hooks into the creation of a Fleet's pod, and into its worker's reports.
 
 use super::{credentials::Credentials, pods::Pods};
 use crate::{

@@ -16,7 +16,7 @@ const SETTLE_TIME: Duration = Duration::from_secs(4);
 /// Minimum interval between such changes of one pod. An adopted worker has as long to report.
 const MIN_INTERVAL: Duration = Duration::from_secs(30);
 
-/// What is known about the templates of workers that have not reported.
+/// The templates that decide the label of a worker that has not reported.
 pub(super) struct Templates<'a> {
     pub probed: &'a BTreeSet<u64>,
     /// Templates of version 0.1, whose pods have no label, that are known never to have reported.

@@ -121,6 +121,8 @@ impl Reducer<'_> {
                 state.rollout_progress_at = snapshot.now;
                 if before.is_some() && !self.config.has_original_rules() {
                     state.forget_template_failures();
+                    // The new template may need less of the quota.
+                    self.end_quota_hold(group);
                 }
                 self.compare_templates(group);
             }

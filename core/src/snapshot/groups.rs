@@ -513,12 +513,11 @@ impl GroupState {
         }
     }
 
-    /// FAIL-2, FAIL-3: ends the delays that the previous template may have caused.
+    /// FAIL-2, FAIL-3: forgets the failures that the previous template may have caused.
     pub fn forget_template_failures(&mut self) {
         self.startup.clear();
         self.restart_backoff = RestartBackoff::default();
-        self.rejections = Rejections::default();
-        self.hold.take_if(|hold| hold.reason == HoldReason::Quota);
+        self.rejections.forget_attempts();
     }
 
     /// ROLL: returns whether the group has executors to replace, or has yet to recover from the last

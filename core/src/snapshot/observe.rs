@@ -161,7 +161,7 @@ impl Reducer<'_> {
         if let Some(early) = early {
             self.apply_early(id, early);
         }
-        // SERVICE: the worker may have been told to stop, so no other must be chosen in its place.
+        // SERVICE: the worker may have received `stop`, so no other must be chosen in its place.
         if view.worker.recorded == RecordedState::Draining && self.config.has_service() {
             self.release(id, Why::Shrink2, Cause::Shrunk);
         }

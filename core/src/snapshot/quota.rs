@@ -47,7 +47,7 @@ impl Reducer<'_> {
     /// Ends the group's quota hold once the quota's usage is up to date, and retries one refused
     /// create then. The others keep their retry times, because one pod frees the quota for only one
     /// more.
-    fn end_quota_hold(&mut self, group: &Group) {
+    pub(super) fn end_quota_hold(&mut self, group: &Group) {
         let retry_at = self.now.after(QUOTA_UPDATE_DELAY);
         let Some(state) = self.groups.get_mut(group) else {
             return;

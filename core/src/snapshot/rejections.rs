@@ -27,6 +27,13 @@ pub(crate) struct Rejections {
     taken_names: u32,
 }
 
+impl Rejections {
+    /// Starts the count again, without ending a pause.
+    pub fn forget_attempts(&mut self) {
+        self.attempts = 0;
+    }
+}
+
 impl<S: Scope> Reducer<'_, S> {
     /// Handles a create that was rejected for `reason`. Returns whether it counts as a failure.
     pub(super) fn record_rejection(&mut self, id: ExecutorId, group: &Group, reason: &str) -> bool {

@@ -108,7 +108,7 @@ impl Reducer<'_> {
         if executor.worker().service.view.restarts.is_none() {
             self.release(id, Why::Shrink2, Cause::Released);
             self.change(id, |_, executor| executor.lifecycle.finish_drain());
-        } else if !executor.may_hear_previous_process(self.config, self.now) {
+        } else if !executor.may_be_from_previous_process(self.config, self.now) {
             self.release(id, Why::Shrink2, Cause::Shrunk);
             self.change(id, |_, executor| {
                 executor.with_extra(|extra| extra.worker.service.is_drained = true);
@@ -165,8 +165,8 @@ impl Reducer<'_> {
             let mut is_outdated = sequence < before.sequence;
             let workers = reducer.config.self_reporting(&executor.group);
             if let Some(workers) = workers.filter(|workers| workers.service.is_some()) {
-                let heard = Some((now, activity.keep.is_some() && !is_outdated));
-                executor.with_extra(|extra| extra.worker.service.heard = heard);
+                let last_report = Some((now, activity.keep.is_some() && !is_outdated));
+                executor.with_extra(|extra| extra.worker.service.last_report = last_report);
                 // SERVICE: the last report may have been a delayed one of the previous process.
                 let is_recent = |at: Time| now < at.after(workers.report_timeout);
                 is_outdated &= before.reported_at.is_some_and(is_recent);

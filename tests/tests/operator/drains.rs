@@ -11,8 +11,8 @@ use serde_json::{Value, json};
 const BUDGET: &str = "kubectl -n shop get pdb evenkeel-tasks";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn drain_waits_for_busy_workers_and_traps_nobody() {
-    if should_skip_without_kubectl("drain_waits_for_busy_workers_and_traps_nobody") {
+async fn drain_waits_for_busy_workers_and_can_be_ended() {
+    if should_skip_without_kubectl("drain_waits_for_busy_workers_and_can_be_ended") {
         return;
     }
     let plane = ControlPlane::builder().scheduler(true).kwok_nodes(2);

@@ -1,5 +1,5 @@
-//! What must survive mistakes, restores and other tenants: the schema, the workers' identity, the
-//! status, and the operator's readiness.
+//! Tests the schema, the workers' identity, the status and the operator's readiness through mistakes
+//! and restores.
 
 use crate::{
     apply, assert_has, is_ready_with,

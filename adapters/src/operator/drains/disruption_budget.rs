@@ -18,7 +18,7 @@ const DESCRIPTION: &str = "Evenkeel's operator moves these pods off a cordoned n
     have finished. To evict them at once, set the Fleet's surviveDrains to false. If the operator is \
     gone, delete this budget.";
 
-/// What matters about any PodDisruptionBudget.
+/// The relevant fields of any PodDisruptionBudget.
 #[derive(Clone, PartialEq)]
 pub(super) struct Summary {
     /// The Fleet for which the operator has created it.

@@ -56,7 +56,7 @@ impl Watches {
     }
 }
 
-/// What a Fleet's status says about drains.
+/// The input for a Fleet's conditions about drains.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) enum DrainStatus {
     /// The Fleet does not use the feature, and has no budget.

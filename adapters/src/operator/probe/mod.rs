@@ -1,4 +1,4 @@
-//! Asks a worker that cannot report whether it is busy, and tells it to take no more tasks, with HTTP
+//! Asks a worker that cannot report whether it is busy, and asks it to take no more tasks, with HTTP
 //! requests to its pod.
 
 mod answer;

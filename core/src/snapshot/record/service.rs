@@ -13,7 +13,7 @@ use crate::{
 };
 use serde::{Deserialize, Serialize};
 
-/// What the controller knows about a worker of a service.
+/// The controller's state for a worker of a service.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct ServiceWorker {
@@ -21,7 +21,7 @@ pub(crate) struct ServiceWorker {
     /// When the latest restart was observed.
     pub restarted_at: Option<Time>,
     /// When the latest report arrived, even if it was out of order, and whether it was `idle`.
-    pub heard: Option<(Time, bool)>,
+    pub last_report: Option<(Time, bool)>,
     /// Whether the current process has reported `drained`.
     pub is_drained: bool,
     /// Whether the drain has ended without a confirmation.
@@ -84,7 +84,7 @@ impl Executor {
     }
 
     /// Returns whether a report that arrives now may have been sent before the latest restart.
-    pub fn may_hear_previous_process(&self, config: &Config, now: Time) -> bool {
+    pub fn may_be_from_previous_process(&self, config: &Config, now: Time) -> bool {
         let restart = self.worker().service.restarted_at;
         let restart = restart.zip(config.self_reporting(&self.group));
         restart.is_some_and(|(at, workers)| now < at.after(workers.report_timeout))
@@ -110,12 +110,12 @@ impl Executor {
         if worker.is_drained || self.is_stopped() || has_never_worked || class == Class::Pending {
             return Some(Time(0));
         }
-        // A worker that is silent during its tasks asks before each one. If it was idle, or has been
-        // told to stop, its silence means that the stopped container is its own.
-        let (heard_at, was_idle) = worker.heard?;
-        let has_no_grant = was_idle || heard_at > Time::from(notified_at);
+        // A worker that is silent during its tasks asks before each one. If it was idle, or has
+        // received `stop`, its silence means that the stopped container is its own.
+        let (reported_at, was_idle) = worker.last_report?;
+        let has_no_grant = was_idle || reported_at > Time::from(notified_at);
         (worker.view.stopped == Stopped::Unknown && has_no_grant)
-            .then(|| heard_at.after(workers.report_timeout))
+            .then(|| reported_at.after(workers.report_timeout))
     }
 
     /// Marks a chosen worker without a task for deletion at its pod's current revision. If the pod

@@ -29,7 +29,7 @@ const BATCH: usize = 20;
 const QUIET: Duration = Duration::from_millis(400);
 /// A difference counts once it has lasted this long. That includes the 30 s for which the operator
 /// may doubt that a restarted worker has no task.
-const PATIENCE: Duration = Duration::from_secs(45);
+const DIFFERENCE_TIMEOUT: Duration = Duration::from_secs(45);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn fleet_is_never_worse_than_a_deployment() {
@@ -97,7 +97,7 @@ async fn run(seeds: &[u64]) -> Vec<String> {
         }
         batch.settle(check_all).await;
     }
-    // A worker may have been told to stop only after the last wave.
+    // A worker may have received `stop` only after the last wave.
     batch.settle(|_, _| None).await;
     while batch.wave().await {
         batch.settle(|_, _| None).await;
@@ -157,7 +157,7 @@ impl Batch {
             let (listed_at, pods) = (Instant::now(), self.list("/api/v1/pods").await);
             let sides = self.trials.iter_mut().flat_map(|trial| &mut trial.sides);
             let syncs = sides.map(|side| side.sync(&self.cluster, items(&pods["items"])));
-            let is_late = began.elapsed() > PATIENCE;
+            let is_late = began.elapsed() > DIFFERENCE_TIMEOUT;
             if join_all(syncs).await.contains(&true) && !is_late {
                 changed_at = Instant::now();
             } else if is_late || listed_at > changed_at + QUIET {

@@ -1,5 +1,5 @@
 //! Plays the scheduler, the kubelets and the workers for the pods of one namespace. It treats the pods
-//! of a Deployment and of a Fleet alike, and starts them only when it is told to.
+//! of a Deployment and of a Fleet alike, and starts them only when the test asks.
 
 use super::sequence::{Quality, Step};
 use crate::kit::{Cluster, Worker, items, text};
@@ -29,7 +29,7 @@ pub struct Pod {
     sequence: u64,
     /// The number of waves until its task ends.
     task: usize,
-    /// Whether its process has been told to stop.
+    /// Whether its process has received `stop`.
     pub is_stopping: bool,
 }
 
@@ -193,7 +193,7 @@ impl Nodes {
         is_blocking || !changed.is_empty()
     }
 
-    /// Returns whether a worker that was told to stop has had a task.
+    /// Returns whether a worker that received `stop` has had a task.
     async fn advance_tasks(&mut self, cluster: &Cluster) -> bool {
         let Some(rng) = &mut self.tasks else {
             return false;
@@ -279,7 +279,7 @@ impl Nodes {
             .count()
     }
 
-    /// Writes the status of these pods. A pod may have been deleted meanwhile.
+    /// Writes the status of these pods. A pod may have been deleted since the list.
     async fn publish(&self, cluster: &Cluster, names: &[String]) {
         for name in names {
             let status = self.pods[name].status();
@@ -299,7 +299,7 @@ impl Nodes {
     }
 }
 
-/// Sends the report of a Fleet's worker. Returns whether it has just been told to stop, or has to wait.
+/// Sends the report of a Fleet's worker. Returns whether it has just received `stop`, or has to wait.
 async fn report(cluster: &Cluster, pod: &mut Pod) -> bool {
     if pod.worker.is_none() {
         pod.worker = cluster.worker(&pod.object).await;
