@@ -57,12 +57,15 @@ impl History {
         }
     }
 
-    /// Returns the last valid spec with the Fleet's current `replicas`.
+    /// Returns the last valid spec with the Fleet's current `replicas`. An administrator can still turn
+    /// `surviveDrains` off.
     pub fn last_valid(&self, fleet: &FleetResource) -> Option<Spec> {
         let mut spec: Value = serde_json::from_str(&self.accepted).ok()?;
         spec.as_object_mut()?
             .insert("replicas".into(), fleet.replicas().into());
-        Spec::parse(&fleet.metadata, &spec).ok()
+        let mut spec = Spec::parse(&fleet.metadata, &spec).ok()?;
+        spec.survives_drains &= !fleet.allows_evictions();
+        Some(spec)
     }
 
     pub fn previous_spec(&self, fleet: &FleetResource) -> Option<Spec> {

@@ -83,6 +83,16 @@ impl FleetResource {
             .replicas
     }
 
+    /// Returns whether the spec sets `surviveDrains` to false, however invalid the rest of it is.
+    pub fn allows_evictions(&self) -> bool {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        struct Drains {
+            survive_drains: bool,
+        }
+        serde_json::from_str::<Drains>(self.spec.0.get()).is_ok_and(|it| !it.survive_drains)
+    }
+
     pub fn owner_reference(&self) -> OwnerReference {
         OwnerReference {
             api_version: Self::api_version(&()).into_owned(),

@@ -225,16 +225,8 @@ impl Status {
         let Some(observation) = observation else {
             return next;
         };
-        if let DrainStatus::On { problem, delay } = &observation.drains {
-            let (reason, message) = problem.clone().unwrap_or(("Protected", String::new()));
-            set(DRAIN_PROTECTION, problem.is_none(), reason, &message);
-            let reason = delay.as_ref().map_or("NoDrain", |_| "WorkersOnNode");
-            set(
-                DELAYING_DRAIN,
-                delay.is_some(),
-                reason,
-                delay.as_deref().unwrap_or_default(),
-            );
+        for (kind, is_true, reason, message) in drain_conditions(&observation) {
+            set(kind, is_true, reason, &message);
         }
         if is_synced(&observation.fleet) {
             let (is_true, reason, message) = reporting(&observation);
@@ -296,6 +288,30 @@ fn reporting(observation: &Observation) -> (bool, &'static str, String) {
         (false, Some(error)) => (false, "ProbeFailed", error),
         (false, None) => (false, "NoReports", NO_REPORTS.to_owned()),
     }
+}
+
+/// Returns the type, the status, the reason and the message of each condition about drains.
+fn drain_conditions(observation: &Observation) -> Vec<(&'static str, bool, &'static str, String)> {
+    let DrainStatus::On { problem, delay } = observation.drains.clone() else {
+        return Vec::new();
+    };
+    let has_workers = observation.fleet.groups.values().any(|it| it.current > 0);
+    let is_silent = has_workers && !observation.has_reported;
+    let protection = match problem.or(is_silent.then(|| ("NoReports", NO_REPORTS.to_owned()))) {
+        Some((reason, message)) => (DRAIN_PROTECTION, false, reason, message),
+        None => (DRAIN_PROTECTION, true, "Protected", String::new()),
+    };
+    let delaying = match delay {
+        Some(pods) => {
+            let parts: Vec<_> = [pods]
+                .into_iter()
+                .chain(observation.probe_error.clone())
+                .collect();
+            (DELAYING_DRAIN, true, "WorkersOnNode", parts.join("; "))
+        }
+        None => (DELAYING_DRAIN, false, "NoDrain", String::new()),
+    };
+    vec![protection, delaying]
 }
 
 /// Returns the phase of a running fleet, with a reason and a message.

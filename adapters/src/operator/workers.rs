@@ -31,6 +31,8 @@ struct Worker {
     probed_at: Option<Instant>,
     is_being_probed: bool,
     has_responded: bool,
+    /// Whether it gets the spec's probe instead of its template's. Each failure switches between them.
+    tries_latest: bool,
     /// The restart count of the process that has accepted the drain request.
     drained_process: Option<u32>,
     /// Why its latest probe has failed.
@@ -112,7 +114,9 @@ impl Workers {
             // An outdated pod serves the probe that its template had. If that record is lost, the
             // latest one is the best guess, except for a pod from before there was a probe.
             let guess = latest.filter(|_| state.worker().recorded != RecordedState::Silent);
-            let probe = self.sources.probed.get(&state.template()).or(guess);
+            let own = self.sources.probed.get(&state.template());
+            // The spec may have a fix for that probe.
+            let probe = guess.filter(|_| worker.tries_latest).or(own).or(guess);
             let has_room = !worker.is_being_probed && self.probes.len() < MAX_PROBES;
             let Some((probe, ip)) = probe.zip(worker.ip).filter(|_| has_room) else {
                 continue;
@@ -164,6 +168,7 @@ impl Workers {
         };
         (worker.is_being_probed, worker.drained_process) = (false, probed.drained_process);
         worker.has_responded |= probed.result.is_ok();
+        worker.tries_latest ^= probed.result.is_err();
         worker.probe_error = probed.result.as_ref().err().map(Failure::to_string);
         let state = match probed.result {
             Ok(Activity::Idle) if probed.drained_process.is_some() => WorkState::Drained,

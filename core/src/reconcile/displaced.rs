@@ -4,13 +4,7 @@
 //! This step only decides when the others no longer need their help.
 
 use super::{GroupSummary, Planner};
-use crate::{
-    output::Why,
-    plan::WakeReason,
-    service::Service,
-    snapshot::record::Executor,
-    types::{ExecutorId, Time},
-};
+use crate::{output::Why, service::Service, snapshot::record::Executor};
 
 impl Planner<'_> {
     /// Removes the displaced workers that are not needed to keep enough workers available.
@@ -26,7 +20,8 @@ impl Planner<'_> {
         let mut victims = self.least_useful(summary, displaced, Executor::is_displaced);
         victims.reverse();
         victims.retain(|(_, id)| {
-            let stays = needed > 0 && self.may_wait_for_replacement(*id);
+            let executor = self.snapshot.executors.get(id);
+            let stays = needed > 0 && executor.is_some_and(Executor::is_pod_ready);
             needed -= u64::from(stays);
             !stays
         });
@@ -47,19 +42,5 @@ impl Planner<'_> {
                 && !plan.rolled.iter().any(|(rolled, _)| rolled == *id)
         });
         workers.count() as u64
-    }
-
-    /// Returns whether a displaced worker serves, and has not waited for `busy_timeout` yet.
-    fn may_wait_for_replacement(&mut self, id: ExecutorId) -> bool {
-        let Some(executor) = self.snapshot.executors.get(&id) else {
-            return false;
-        };
-        let workers = self.config.self_reporting(&executor.group);
-        let timeout = workers.and_then(|workers| workers.busy_timeout);
-        let since = executor.worker().service.displaced_at.unwrap_or(Time(0));
-        let deadline = timeout.map(|timeout| since.after(timeout));
-        let may_wait = executor.is_pod_ready() && deadline.is_none_or(|at| self.gate.now < at);
-        self.wake_at(deadline.filter(|_| may_wait), WakeReason::Roll);
-        may_wait
     }
 }

@@ -19,7 +19,7 @@ use crate::{
 };
 use std::cmp::Reverse;
 
-/// What a rollout to a new template has to do now.
+/// The next step of a rollout to a new template.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Rollout {
     /// Outdated workers that the floor does not need.

@@ -166,7 +166,12 @@ impl Reducer<'_> {
             let workers = reducer.config.self_reporting(&executor.group);
             if let Some(workers) = workers.filter(|workers| workers.service.is_some()) {
                 let last_report = Some((now, activity.keep.is_some() && !is_outdated));
-                executor.with_extra(|extra| extra.worker.service.last_report = last_report);
+                let is_late_task = activity.keep.is_none() && !executor.counts();
+                executor.with_extra(|extra| {
+                    let worker = &mut extra.worker.service;
+                    worker.last_report = last_report;
+                    worker.busy_reports = worker.busy_reports.saturating_add(is_late_task.into());
+                });
                 // SERVICE: the last report may have been a delayed one of the previous process.
                 let is_recent = |at: Time| now < at.after(workers.report_timeout);
                 is_outdated &= before.reported_at.is_some_and(is_recent);

@@ -75,10 +75,7 @@ fn check_release(
     let is_registered =
         |record: &ExecutorRecord| config.engine == EngineMode::None || record.registered;
     let was_ready = record.pod_ready.certainly && is_registered(record) && !record.refused;
-    // MOVE: `busy_timeout` ends the wait for a replacement.
-    let timeout = config.self_reporting(group).and_then(|it| it.busy_timeout);
-    let may_have_timed_out = record.displaced.possibly && timeout.is_some();
-    if !roll.wait_for_ready || !was_ready || may_have_timed_out {
+    if !roll.wait_for_ready || !was_ready {
         return Ok(());
     }
     let others = model

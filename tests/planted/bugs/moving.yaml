@@ -9,11 +9,11 @@ displaced-goes-first:
       text: let stays = needed > 0 &&
       becomes: let stays = needed > 0 && !PLANTED &&
 
-displaced-waits-forever:
+unready-displaced-waits:
   rule: MOVE
-  what: busy_timeout does not end the wait for a replacement
+  what: a displaced worker that does not serve waits for its replacement
   found-by: [scenarios]
   edits:
     - file: core/src/reconcile/displaced.rs
-      text: workers.and_then(|workers| workers.busy_timeout);
-      becomes: workers.and_then(|workers| workers.busy_timeout).filter(|_| !PLANTED);
+      text: executor.is_some_and(Executor::is_pod_ready);
+      becomes: (PLANTED || executor.is_some_and(Executor::is_pod_ready));

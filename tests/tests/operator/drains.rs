@@ -42,10 +42,12 @@ async fn drain_waits_for_busy_workers_and_can_be_ended() {
 
     cluster.sh("kubectl -n shop delete pdb evenkeel-tasks");
     cluster.until_ok(BUDGET).await;
-    cluster.sh(&patch(json!({"surviveDrains": false})));
+    // The field takes effect although the spec is invalid.
+    let invalid = json!({"port": 80, "metric": "sum(tasks)"});
+    cluster.sh(&patch(json!({"surviveDrains": false, "probe": invalid})));
     cluster.until_ok(&format!("! {BUDGET}")).await;
     until_reason(&cluster, &[], "DrainProtection", "").await;
-    cluster.sh(&patch(json!({"surviveDrains": true})));
+    cluster.sh(&patch(json!({"surviveDrains": true, "probe": null})));
     until_reason(&cluster, &[], "DrainProtection", "Protected").await;
     cluster.sh("kubectl -n shop delete fleet tasks --cascade=orphan --wait=false");
     cluster.until_ok(&format!("! {BUDGET}")).await;

@@ -192,6 +192,13 @@ impl Drains {
                 (self.keep_budget(template, &budgets).await, marked)
             }
             (State::Forbidden(refusal), _) | (_, State::Forbidden(refusal)) => {
+                // Workers that are already moving finish without the permissions.
+                if snapshot
+                    .executors()
+                    .any(|(_, it)| it.worker().displaced && !it.counts())
+                {
+                    return None;
+                }
                 (Some(self.give_up_budget(&refusal).await), Vec::new())
             }
             _ => return None,
@@ -283,10 +290,12 @@ impl Drains {
         is_displaced: impl Fn(ExecutorId, &str) -> bool,
     ) -> Option<String> {
         let describe = |(id, worker): (ExecutorId, ExecutorState<'_>)| {
-            let node = worker.node().filter(|node| is_displaced(id, node))?;
+            let node = worker.node()?;
+            self.newest_at_mark.get(&**node)?;
             let waits_for = match worker.counts() {
                 _ if worker.has_ended() => return None,
-                true => "its replacement",
+                true if is_displaced(id, node) => "its replacement",
+                true => "someone to delete it, because its template ignores the cordon",
                 false => "the end of its tasks",
             };
             let pod = self.budget.pods.name(id);

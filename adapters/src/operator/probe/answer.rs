@@ -68,7 +68,7 @@ pub(super) async fn json(
         Value::Null => true,
         Value::Bool(is_busy) => !is_busy,
         Value::Number(count) => count.as_f64() == Some(0.0),
-        Value::String(text) => text.is_empty() || text.eq_ignore_ascii_case("idle"),
+        Value::String(text) => matches!(&**text, "" | "0") || text.eq_ignore_ascii_case("idle"),
         Value::Array(items) => items.is_empty(),
         Value::Object(fields) => fields.is_empty(),
     };
@@ -120,7 +120,7 @@ mod tests {
         let path = Path::parse("a[*]").expect("a path");
         for (text, idle_values, expected) in [
             (
-                r#"{"a": [null, false, 0, 0.0, "", "IDLE", [], {}]}"#,
+                r#"{"a": [null, false, 0, 0.0, "", "0", "IDLE", [], {}]}"#,
                 &[][..],
                 Ok(Idle),
             ),

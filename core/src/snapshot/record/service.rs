@@ -28,8 +28,8 @@ pub(crate) struct ServiceWorker {
     pub has_timed_out: bool,
     /// When the drain began, for the case that the delete is canceled.
     pub notified_at: Option<Stamp>,
-    /// When the pod was last seen to become displaced (MOVE).
-    pub displaced_at: Option<Time>,
+    /// Number of `busy` reports since the worker was chosen, or since the latest restart.
+    pub busy_reports: u8,
 }
 
 impl Executor {
@@ -64,11 +64,9 @@ impl Executor {
             self.with_extra(|extra| {
                 let worker = &mut extra.worker;
                 worker.service.view = view;
-                if view.displaced && !before.displaced {
-                    worker.service.displaced_at = Some(now);
-                }
                 if has_restarted {
                     worker.sequence = 0;
+                    worker.service.busy_reports = 0;
                     (worker.service.restarted_at, worker.service.is_drained) = (Some(now), false);
                 }
             });
@@ -111,9 +109,11 @@ impl Executor {
             return Some(Time(0));
         }
         // A worker that is silent during its tasks asks before each one. If it was idle, or has
-        // received `stop`, its silence means that the stopped container is its own.
+        // received `stop`, its silence means that the stopped container is its own. One that has
+        // reported `busy` again after `stop` has a task.
         let (reported_at, was_idle) = worker.last_report?;
-        let has_no_grant = was_idle || reported_at > Time::from(notified_at);
+        let has_no_grant =
+            was_idle || reported_at > Time::from(notified_at) && worker.busy_reports < 2;
         (worker.view.stopped == Stopped::Unknown && has_no_grant)
             .then(|| reported_at.after(workers.report_timeout))
     }
