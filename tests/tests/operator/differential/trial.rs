@@ -173,9 +173,11 @@ impl Trial {
         let updated = count(&self.sides[1], |pod| {
             pod.is_ready() && pod.version == version
         });
-        let outdated = count(&self.sides[1], |pod| {
-            pod.version != version && !pod.is_deleting && !pod.is_stopping
-        });
+        // A worker that does not run cannot show whether it has been chosen.
+        let is_outdated =
+            |pod: &Pod| pod.version != version && !pod.is_deleting && !pod.is_stopping;
+        let may_take_tasks = count(&self.sides[1], is_outdated) > 0;
+        let takes_tasks = count(&self.sides[1], |pod| is_outdated(pod) && pod.is_working()) > 0;
         let mut conditions = items(&deployment["status"]["conditions"]).iter();
         let is_stalled = conditions.any(|it| it["reason"] == "ProgressDeadlineExceeded");
         let is_ready = condition(&fleet, "Ready").is_some();
@@ -185,8 +187,10 @@ impl Trial {
             > Some(count(&self.sides[1], Pod::is_ready))
         {
             "counts pods that are not Ready"
-        } else if is_ready != (updated >= self.replicas && outdated == 0) {
-            "has the wrong Ready condition"
+        } else if is_ready && (updated < self.replicas || takes_tasks) {
+            "is Ready too early"
+        } else if !is_ready && updated >= self.replicas && !may_take_tasks {
+            "is not Ready, although its pods are"
         } else if is_stalled && !is_ready && condition(&fleet, "Stalled").is_none() {
             "is not Stalled, although the Deployment's is"
         } else {
