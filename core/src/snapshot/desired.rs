@@ -122,7 +122,9 @@ impl Reducer<'_> {
                 if before.is_some() && !self.config.has_original_rules() {
                     state.forget_template_failures();
                     // The new template may need less of the quota.
-                    self.end_quota_hold(group);
+                    if state.hold.is_some() {
+                        self.end_quota_hold(group);
+                    }
                 }
                 self.compare_templates(group);
             }
