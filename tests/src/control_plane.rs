@@ -21,7 +21,7 @@ pub use etcd::Etcd;
 pub use evenkeel_conformance::workspace;
 
 use self::guard::Guarded;
-use crate::usage::Usage;
+use crate::{free_port, usage::Usage};
 use serde_json::json;
 use std::{
     path::{Path, PathBuf},
@@ -591,10 +591,4 @@ fn copy_dir(from: &Path, to: &Path) {
         "failed to copy {}",
         from.display()
     );
-}
-
-/// Returns a port that is currently unused.
-fn free_port() -> u16 {
-    let listener = std::net::TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
-    listener.local_addr().expect("a local address").port()
 }

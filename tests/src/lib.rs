@@ -9,9 +9,11 @@ pub mod engine;
 pub mod fidelity;
 pub mod manifests;
 pub mod node;
+mod ports;
 #[path = "../../adapters/tests/skip.rs"]
 mod skip;
 pub mod stage;
 pub mod usage;
 
+pub use ports::free_port;
 pub use skip::{skip, skip_named};

@@ -6,10 +6,11 @@ use base64::{Engine as _, engine::general_purpose::STANDARD};
 use evenkeel_tests::{
     control_plane::{Admin, ControlPlane, should_skip_without_kubectl, workspace},
     end_to_end::{Child, Command, wait_until},
+    free_port,
 };
 use rustix::process::Signal;
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, net::TcpListener, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
 use tempfile::TempDir;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -54,9 +55,7 @@ impl Pod {
         kubeconfig["users"][0]["user"] = json!({"token": token.trim()});
         kubeconfig["contexts"][0]["context"]["namespace"] = json!("engines");
         std::fs::write(root.path().join("kubeconfig"), kubeconfig.to_string()).expect("a file");
-        let listeners = [(); 2].map(|()| TcpListener::bind(("127.0.0.1", 0)).expect("a free port"));
-        let [port, metrics_port] =
-            listeners.map(|listener| listener.local_addr().expect("an address").port());
+        let (port, metrics_port) = (free_port(), free_port());
         Self {
             spec,
             root,

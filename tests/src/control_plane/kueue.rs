@@ -1,7 +1,8 @@
 //! Installs Kueue on the control plane from its own manifests. A local process stands in for the
 //! pod of its Deployment.
 
-use super::{ControlPlane, TIMEOUT, free_port};
+use super::{ControlPlane, TIMEOUT};
+use crate::free_port;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};

@@ -6,9 +6,12 @@ use crate::{
     kit::{Cluster, Worker, condition, fleet, fleets},
     patch,
 };
-use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
+use evenkeel_tests::{
+    control_plane::{ControlPlane, should_skip_without_kubectl},
+    free_port,
+};
 use serde_json::{Value, json};
-use std::{fs, net::TcpListener, path::Path};
+use std::{fs, path::Path};
 
 const PODS: &str = "/api/v1/namespaces/shop/pods";
 
@@ -56,11 +59,6 @@ async fn fleet_survives_mistakes_and_restores() {
     cluster
         .until("it is no longer ready", async || !cluster.is_ready().await)
         .await;
-}
-
-fn free_port() -> u16 {
-    let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
-    listener.local_addr().expect("an address").port()
 }
 
 /// Writes a self-signed certificate into `directory`, and returns the flags that use it.

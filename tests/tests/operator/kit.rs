@@ -4,13 +4,11 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use evenkeel_tests::{
     control_plane::{Admin, Builder, ControlPlane, workspace},
     end_to_end::{Child, Command, binary},
+    free_port,
 };
 use futures::{StreamExt, future::ready, stream};
 use serde_json::{Value, json};
-use std::{
-    net::TcpListener,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
@@ -81,8 +79,8 @@ impl Cluster {
         let cluster = Self {
             admin: plane.admin(),
             plane,
-            port: 0,
-            metrics_port: 0,
+            port: free_port(),
+            metrics_port: free_port(),
             operator: None,
         };
         for namespace in ["system"].iter().chain(namespaces) {
@@ -151,13 +149,6 @@ impl Cluster {
 
     /// Starts the operator, as another `program` if one is given, and with more `flags`.
     pub fn start_operator_with(&mut self, program: Option<&str>, flags: &[String]) {
-        // Choose the ports as late as possible, so that no other program takes them first.
-        if self.port == 0 {
-            let listeners =
-                [(); 2].map(|()| TcpListener::bind(("127.0.0.1", 0)).expect("a free port"));
-            [self.port, self.metrics_port] =
-                listeners.map(|it| it.local_addr().expect("an address").port());
-        }
         let address = format!("127.0.0.1:{}", self.port);
         let command = program
             .map_or_else(Command::new, Command::with_program)
