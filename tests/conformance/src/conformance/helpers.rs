@@ -5,15 +5,17 @@ use evenkeel::{
     api::labels,
     core::{
         Revision, Uid,
-        input::{Listing, Outcome, PodView, WatchEvent},
+        input::{Listing, Outcome, PodView, WatchEnd, WatchEvent},
         types::ExecutorId,
     },
-    port::{ListParams, Request},
+    port::{Cluster, ListParams, Request},
 };
-use futures::{StreamExt, stream::BoxStream};
+use futures::{StreamExt, future::ready, stream::BoxStream};
 use serde_json::{Value, json};
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 use tokio::time::Instant;
+
+const RESUME_DELAY: Duration = Duration::from_millis(100);
 
 /// Returns the pod name of executor `1-sequence`.
 pub(super) fn name(sequence: u32) -> String {
@@ -117,7 +119,12 @@ pub(super) fn unknown_uid() -> Uid {
 }
 
 /// An open watch.
-pub(super) struct Watch(BoxStream<'static, WatchEvent>);
+pub(super) struct Watch {
+    cluster: Arc<dyn Cluster>,
+    events: BoxStream<'static, WatchEvent>,
+    /// The revision from which the watch resumes.
+    revision: Revision,
+}
 
 impl Watch {
     /// Starts a watch from the revision of a fresh list.
@@ -126,15 +133,36 @@ impl Watch {
     }
 
     pub(super) async fn from(stage: &dyn Stage, revision: Revision) -> Self {
-        Self(stage.cluster().watch(revision).await.expect("a watch"))
+        let cluster = stage.cluster();
+        Self {
+            events: cluster.watch(revision).await.expect("a watch"),
+            cluster,
+            revision,
+        }
     }
 
-    /// Returns the next event, or `None` if none arrives in time.
+    /// Returns the next event, or `None` if none arrives in time. A server may close a watch at any
+    /// time, and a busy one does, so a closed watch is resumed.
     pub(super) async fn next_within(&mut self, within: Duration) -> Option<WatchEvent> {
-        match tokio::time::timeout(within, self.0.next()).await {
-            Ok(event) => Some(event.expect("the last event is Ended")),
-            Err(_) => None,
-        }
+        let next = async {
+            loop {
+                let event = self.events.next().await.expect("the last event is Ended");
+                match &event {
+                    WatchEvent::Ended(WatchEnd::Closed) => {
+                        // Sleeping lets the timeout elapse even on a paused clock.
+                        tokio::time::sleep(RESUME_DELAY).await;
+                        self.events = self.cluster.watch(self.revision).await.expect("a watch");
+                        continue;
+                    }
+                    WatchEvent::Seen(view) | WatchEvent::Left(view) => {
+                        self.revision = view.revision
+                    }
+                    _ => {}
+                }
+                return event;
+            }
+        };
+        tokio::time::timeout(within, next).await.ok()
     }
 
     /// Returns the next event that is not a bookmark.
@@ -144,6 +172,18 @@ impl Watch {
                 WatchEvent::Bookmark(_) => {}
                 event => return event,
             }
+        }
+    }
+
+    /// Returns how the watch ends. Only bookmarks may precede the end, and nothing may follow it.
+    pub(super) async fn expect_end(self) -> WatchEnd {
+        let events = self
+            .events
+            .filter(|it| ready(!matches!(it, WatchEvent::Bookmark(_))));
+        let events = tokio::time::timeout(EVENT_TIMEOUT, events.collect::<Vec<_>>()).await;
+        match events.as_deref().expect("the end of the watch") {
+            [WatchEvent::Ended(end)] => end.clone(),
+            other => panic!("expected only Ended, got {other:?}"),
         }
     }
 
@@ -175,11 +215,6 @@ impl Watch {
         let (_, revision) = create_pod(stage, sequence).await;
         let view = self.expect_seen().await;
         assert_eq!((&*view.name, view.revision), (&*name(sequence), revision));
-    }
-
-    /// Returns whether the stream has finished after its `Ended` event.
-    pub(super) async fn is_finished(&mut self) -> bool {
-        self.0.next().await.is_none()
     }
 }
 

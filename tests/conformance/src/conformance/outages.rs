@@ -2,7 +2,7 @@
 
 use super::{Stage, helpers::*};
 use evenkeel::{
-    core::input::{Failure, Outcome, Refusal, WatchEnd, WatchEvent},
+    core::input::{Failure, Outcome, Refusal, WatchEnd},
     port::{LeaseError, LeaseRequest, ListParams},
 };
 use std::collections::BTreeMap;
@@ -47,13 +47,12 @@ pub(super) async fn requests_to_unreachable_server_are_not_sent(stage: &dyn Stag
 
 pub(super) async fn an_open_watch_ends(stage: &dyn Stage) {
     create_pod(stage, 1).await;
-    let mut watch = Watch::from_now(stage).await;
+    let watch = Watch::from_now(stage).await;
     stage.reachable(false).await;
-    match watch.next().await {
-        WatchEvent::Ended(WatchEnd::Failed(Failure::Unreachable) | WatchEnd::Closed) => {}
+    match watch.expect_end().await {
+        WatchEnd::Failed(Failure::Unreachable) | WatchEnd::Closed => {}
         other => panic!("{other:?}"),
     }
-    assert!(watch.is_finished().await);
     stage.reachable(true).await;
 }
 
