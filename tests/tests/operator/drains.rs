@@ -47,7 +47,8 @@ async fn drain_waits_for_busy_workers_and_can_be_ended() {
     cluster.sh(&patch(json!({"surviveDrains": false, "probe": invalid})));
     cluster.until_ok(&format!("! {BUDGET}")).await;
     until_reason(&cluster, &[], "DrainProtection", "").await;
-    cluster.sh(&patch(json!({"surviveDrains": true, "probe": null})));
+    keep_a_foreign_budget(&cluster).await;
+    cluster.sh(&patch(json!({"surviveDrains": true})));
     until_reason(&cluster, &[], "DrainProtection", "Protected").await;
     cluster.sh("kubectl -n shop delete fleet tasks --cascade=orphan --wait=false");
     cluster.until_ok(&format!("! {BUDGET}")).await;
@@ -78,14 +79,19 @@ fn grant_permissions(cluster: &Cluster) {
 
 fn node_of(cluster: &Cluster, worker: &Worker) -> String {
     let name = &worker.name;
-    cluster.sh(&format!(
-        "kubectl -n shop get pod {name} -o jsonpath={{.spec.nodeName}}"
-    ))
+    cluster
+        .sh(&format!(
+            "kubectl -n shop get pod {name} -o jsonpath={{.spec.nodeName}}"
+        ))
+        .trim()
+        .to_owned()
 }
 
 async fn cancel_by_uncordon(cluster: &Cluster, busy: &[Worker]) {
     let node = node_of(cluster, &busy[0]);
-    cluster.sh("kubectl cordon kwok-0 kwok-1");
+    // The other node comes first, or the replacement could still be scheduled there.
+    let other = if node == "kwok-0" { "kwok-1" } else { "kwok-0" };
+    cluster.sh(&format!("kubectl cordon {other} && kubectl cordon {node}"));
     let message = until_reason(cluster, busy, "DelayingDrain", "WorkersOnNode").await;
     let expected = format!(
         "pod {} on node {node} waits for its replacement",
@@ -109,22 +115,39 @@ async fn cancel_by_uncordon(cluster: &Cluster, busy: &[Worker]) {
 async fn finish_after_the_task(cluster: &mut Cluster, busy: &[Worker]) {
     let drain = format!("kubectl drain {} --timeout=2s", node_of(cluster, &busy[0]));
     cluster.take_operator().kill().await;
-    assert_has(&cluster.refused(&drain), "disruption budget");
+    expect_blocked(cluster, &drain).await;
     cluster.start_operator();
-    let is_chosen = |_: &[Worker], fleet: &Value| {
+    let is_chosen = |workers: &[Worker], fleet: &Value| {
         let conditions = fleet["status"]["conditions"].to_string();
-        conditions.contains("waits for the end of its tasks")
+        workers.len() == 2 && conditions.contains("waits for the end of its tasks")
     };
-    let workers = cluster
+    cluster
         .work_until("the worker is chosen", busy, is_chosen)
         .await;
-    assert_eq!(workers.len(), 2);
     // The Fleet has a surplus worker now.
-    assert_has(&cluster.refused(&drain), "disruption budget");
+    expect_blocked(cluster, &drain).await;
     assert_eq!(cluster.report(&busy[0], "busy").await, "stop");
     cluster.report(&busy[0], "drained").await;
     cluster.until_ok(&drain).await;
     until_reason(cluster, &[], "DelayingDrain", "NoDrain").await;
+}
+
+/// Every attempt must fail. On a slow machine, one may time out before it has tried to evict.
+async fn expect_blocked(cluster: &Cluster, drain: &str) {
+    let is_blocked = async || cluster.refused(drain).contains("disruption budget");
+    cluster
+        .until("the budget blocks the drain", is_blocked)
+        .await;
+}
+
+/// A user's budget that has the name of the Fleet's is neither changed nor deleted.
+async fn keep_a_foreign_budget(cluster: &Cluster) {
+    cluster.sh("kubectl -n shop create pdb evenkeel-tasks --selector=app=x --min-available=1");
+    cluster.sh(&patch(json!({"surviveDrains": true, "probe": null})));
+    until_reason(cluster, &[], "DrainProtection", "ConflictingBudget").await;
+    cluster.sh(&patch(json!({"surviveDrains": false})));
+    until_reason(cluster, &[], "DrainProtection", "").await;
+    cluster.sh("kubectl -n shop delete pdb evenkeel-tasks");
 }
 
 async fn report_a_second_budget(cluster: &Cluster) {

@@ -84,8 +84,16 @@ impl DisruptionBudget {
         unless(404, objects.patch::<IgnoredAny>(&self.path(), &patch).await)
     }
 
+    /// Deletes the budget, unless the one with its name is a user's.
     pub async fn delete(&self) -> Result<(), ObjectError> {
-        let objects = self.pods.context.connection.objects();
+        let (objects, fleet) = (self.pods.context.connection.objects(), &self.pods.fleet.1);
+        // The operator may list budgets, but not get them.
+        let (collection, name) = (self.collection(), self.name());
+        let path = format!("{collection}?fieldSelector=metadata.name%3D{name}");
+        let list: Value = objects.get(&path).await?;
+        if list["items"][0]["metadata"]["labels"][labels::FLEET] != **fleet {
+            return Ok(());
+        }
         unless(404, objects.delete(&self.path()).await)
     }
 }

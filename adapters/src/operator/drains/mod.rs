@@ -71,6 +71,18 @@ pub(super) enum DrainStatus {
     },
 }
 
+impl DrainStatus {
+    fn is_not_permitted(&self) -> bool {
+        matches!(
+            self,
+            Self::On {
+                problem: Some((NOT_PERMITTED, _)),
+                ..
+            }
+        )
+    }
+}
+
 struct Subscription {
     nodes: Receiver<State<()>>,
     budgets: Receiver<State<Summary>>,
@@ -154,15 +166,11 @@ impl Drains {
     async fn turn_off(&mut self, snapshot: &Snapshot) -> Option<DrainStatus> {
         (self.subscription, self.newest_at_mark) = Default::default();
         self.label_pods(snapshot, |_, _| false).await;
-        let had_budget = match &self.status {
-            DrainStatus::Off => return None,
-            DrainStatus::Unknown => true,
-            DrainStatus::On { problem, .. } => {
-                problem.as_ref().is_none_or(|it| it.0 != NOT_PERMITTED)
-            }
-        };
+        if self.status == DrainStatus::Off {
+            return None;
+        }
         Some(match self.budget.delete().await {
-            Err(error) if had_budget => DrainStatus::On {
+            Err(error) if !self.status.is_not_permitted() => DrainStatus::On {
                 problem: Some(self.stuck_budget(&error.message)),
                 delay: None,
             },
@@ -223,15 +231,11 @@ impl Drains {
     async fn give_up_budget(&self, refusal: &str) -> (&'static str, String) {
         let advice = "install the operator with the chart's value surviveDrains=true";
         let not_permitted = (NOT_PERMITTED, format!("{advice}: {refusal}"));
-        let had_budget = match &self.status {
-            DrainStatus::On {
-                problem: Some((NOT_PERMITTED, _)),
-                ..
-            } => return not_permitted,
-            status => *status != DrainStatus::Off,
-        };
+        if self.status.is_not_permitted() {
+            return not_permitted;
+        }
         match self.budget.delete().await {
-            Err(error) if had_budget => self.stuck_budget(&error.message),
+            Err(error) if self.status != DrainStatus::Off => self.stuck_budget(&error.message),
             _ => not_permitted,
         }
     }
