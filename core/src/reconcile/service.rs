@@ -17,7 +17,7 @@ use crate::{
     },
     types::{ExecutorId, Moment, Time},
 };
-use std::cmp::Reverse;
+use std::{cmp::Reverse, collections::BTreeSet};
 
 /// The next step of a rollout to a new template.
 #[derive(Clone, Copy, Debug, Default)]
@@ -116,8 +116,7 @@ impl Planner<'_> {
             let victims = self.least_useful(summary, summary.excess(), |it| !it.is_displaced());
             return self.remove_workers(summary, victims, Why::Shrink1);
         };
-        let outdated = |it: &Executor| it.outdated && !it.is_displaced();
-        let mut victims = self.least_useful(summary, rollout.outdated_excess, outdated);
+        let mut victims = self.outdated_victims(summary, rollout.outdated_excess);
         let draining = u64::from(summary.state.tally.finishing_tasks);
         let allowed = service.draining(summary.target).saturating_sub(draining);
         // Outdated workers above the target go for the scale-in, which has no such limit.
@@ -130,6 +129,31 @@ impl Planner<'_> {
         let updated = |it: &Executor| !it.outdated && !it.is_displaced();
         let victims = self.least_useful(summary, rollout.updated_excess, updated);
         self.remove_workers(summary, victims, Why::Shrink1);
+    }
+
+    /// Returns the `count` outdated workers that a rollout removes next. On a full cluster, only an
+    /// unavailable worker makes room for the new template, so it goes before the unscheduled workers
+    /// of other templates, as in a Deployment.
+    fn outdated_victims(
+        &self,
+        summary: &GroupSummary<'_>,
+        count: u64,
+    ) -> Vec<(Usefulness, ExecutorId)> {
+        if count == 0 {
+            return Vec::new();
+        }
+        let outdated = |it: &Executor| it.outdated && !it.is_displaced();
+        let mut victims = self.least_useful(summary, u64::MAX, outdated);
+        let template = |id: &ExecutorId| self.snapshot.executors.get(id).map(|it| it.template);
+        let unscheduled = victims.iter().filter(|it| it.0 == Usefulness::Unscheduled);
+        let waiting: BTreeSet<_> = unscheduled.map(|(_, id)| template(id)).collect();
+        victims.sort_by_key(|(usefulness, id)| {
+            let makes_room = *usefulness == Usefulness::Unavailable
+                && waiting.iter().any(|other| *other != template(id));
+            *usefulness != Usefulness::Refused && !makes_room
+        });
+        victims.truncate(usize::try_from(count).unwrap_or(usize::MAX));
+        victims
     }
 
     /// Returns the `count` least useful of the group's current workers that match `filter`. Among

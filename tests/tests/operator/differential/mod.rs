@@ -43,16 +43,11 @@ async fn fleet_is_never_worse_than_a_deployment() {
     for batch in seeds.chunks(BATCH) {
         failures.extend(run(batch).await);
     }
-    let summary = format!("{} of {} sequences failed", failures.len(), seeds.len());
-    assert!(
-        failures.is_empty(),
-        "{}\n\n{summary}",
-        failures.join("\n\n")
-    );
+    assert!(failures.is_empty(), "these seeds failed: {failures:?}");
 }
 
-/// Runs the sequences of these seeds in lockstep, and describes those that fail.
-async fn run(seeds: &[u64]) -> Vec<String> {
+/// Runs the sequences of these seeds in lockstep, and returns those that fail.
+async fn run(seeds: &[u64]) -> Vec<u64> {
     let mut cluster = Cluster::start(ControlPlane::builder(), &[]).await;
     let flags = [
         "--controllers=deployment,replicaset",
@@ -133,7 +128,8 @@ struct Batch {
     cluster: Cluster,
     /// The trials that have not failed.
     trials: Vec<Trial>,
-    failures: Vec<String>,
+    /// The seeds of the others.
+    failures: Vec<u64>,
 }
 
 impl Batch {
@@ -168,8 +164,10 @@ impl Batch {
                 if is_late {
                     self.trials.retain(|trial| {
                         let problem = check(trial, &workloads);
-                        self.failures
-                            .extend(problem.as_ref().map(|it| trial.describe_failure(it)));
+                        if let Some(problem) = &problem {
+                            println!("{}\n", trial.describe_failure(problem));
+                            self.failures.push(trial.seed);
+                        }
                         problem.is_none()
                     });
                 }

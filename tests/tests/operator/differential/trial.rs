@@ -21,6 +21,9 @@ pub struct Trial {
     pub sides: [Nodes; 3],
     /// How many more waves the current step has, if they are limited.
     waves: Option<usize>,
+    /// Whether the Fleet may finish its rollout later, because it was scaled out in the meantime. It
+    /// starts the additional workers from the previous template, since the new one may yet fail.
+    may_lag: bool,
     /// The states so far, for the message of a failure.
     log: Vec<String>,
 }
@@ -41,6 +44,7 @@ impl Trial {
             replicas: sequence.replicas,
             releases: vec![(0, Quality::Good)],
             waves: None,
+            may_lag: false,
             log: Vec::new(),
             sequence,
             seed,
@@ -58,6 +62,12 @@ impl Trial {
 
     fn release(&self) -> (usize, Quality) {
         *self.releases.last().expect("there is a release")
+    }
+
+    fn is_rolling(&self, side: &Nodes) -> bool {
+        count(side, |pod| {
+            pod.version != self.release().0 && !pod.is_deleting
+        }) > 0
     }
 
     /// Returns the collection and the object of each side.
@@ -93,7 +103,10 @@ impl Trial {
         self.waves = waves;
         self.log.push(format!("{step:?}, waves: {waves:?}"));
         match step {
-            Step::Scale(replicas) => self.replicas = replicas,
+            Step::Scale(replicas) => {
+                self.may_lag |= replicas > self.replicas && self.is_rolling(&self.sides[1]);
+                self.replicas = replicas;
+            }
             Step::Release(quality) => self.releases.push((index, quality)),
             Step::Rollback if self.releases.len() > 1 => drop(self.releases.pop()),
             _ => {}
@@ -125,6 +138,9 @@ impl Trial {
         for side in &mut self.sides {
             has_changed |= side.wave(cluster).await;
         }
+        // The Fleet must have caught up once nothing changes any more.
+        let is_due = !has_changed && !self.is_rolling(&self.sides[0]);
+        self.may_lag &= !is_due && self.is_rolling(&self.sides[1]);
         has_changed
     }
 
@@ -142,13 +158,13 @@ impl Trial {
         let ready = both(&is_serving);
         let updated = both(&|pod| is_serving(pod) && pod.version == version);
         let is_outdated = |pod: &Pod| pod.version != version && !pod.is_deleting;
-        let is_rolled_out = updated[0] == self.replicas && count(deployment, is_outdated) == 0;
+        let is_rolled_out = updated[0] == self.replicas && !self.is_rolling(deployment);
         let still_work = count(fleet, |pod| {
             is_outdated(pod) && pod.is_working() && !pod.is_stopping
         });
         let problem = if ready[1] < ready[0] {
             "has fewer Ready pods"
-        } else if is_rolled_out && (updated[1] < updated[0] || still_work > 0) {
+        } else if is_rolled_out && !self.may_lag && (updated[1] < updated[0] || still_work > 0) {
             "reaches the new template later"
         } else {
             return None;
