@@ -19,6 +19,7 @@ const PODS_PER_FLEET: usize = 10;
 const FLEETS_PER_NODE: usize = 100;
 const FLOOD_CONNECTIONS: usize = 32;
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
+const MAX_LATENCY: Duration = Duration::from_millis(100);
 const ROUNDS: usize = 7;
 
 fn setting(name: &str, default: u32) -> u32 {
@@ -62,26 +63,46 @@ async fn many_fleets() {
     assert_eq!(workers.len(), count * PODS_PER_FLEET);
     let latencies = RefCell::new(Vec::new());
     let measure = async {
-        // The statuses and the labels first catch up with the reports.
-        sleep(Duration::from_secs(60)).await;
-        latencies.take();
+        wait_for_labels(&cluster, workers.len() / 2).await;
+        summarize("while labels change", latencies.take());
         measure_request_rate(&cluster, window).await
     };
     let rate = tokio::select! {
         rate = measure => rate,
         () = keep_reporting(&cluster, &workers, &latencies) => unreachable!("workers keep reporting"),
     };
-    let mut latencies = latencies.take();
-    latencies.sort_unstable();
-    let [median, p99] = [50, 99].map(|percent| latencies[latencies.len() * percent / 100]);
-    println!(
-        "{} reports: median {median:.1?}, 99% within {p99:.1?}",
-        latencies.len()
-    );
+    let p99 = summarize("at rest", latencies.take());
     measure_isolation(&cluster).await;
     let mib = usage(&cluster).peak >> 20;
     println!("peak memory: {mib} MiB");
-    assert!(rate < 10.0 && mib < 300 && p99 < Duration::from_millis(100));
+    assert!(rate < 10.0 && mib < 300 && p99 < MAX_LATENCY);
+}
+
+/// Prints the latencies of one phase, and returns their 99th percentile.
+fn summarize(phase: &str, mut latencies: Vec<Duration>) -> Duration {
+    let is_slow = |(_, chunk): &(usize, &[Duration])| chunk.iter().any(|it| *it > MAX_LATENCY);
+    let chunks = (0..100).zip(latencies.chunks(latencies.len().div_ceil(100)));
+    let slow: Vec<_> = chunks.filter(is_slow).map(|(percent, _)| percent).collect();
+    latencies.sort_unstable();
+    let count = latencies.len();
+    let [median, p99] = [50, 99].map(|percent| latencies[count * percent / 100]);
+    println!("{count} reports {phase}: median {median:.1?}, 99% within {p99:.1?}");
+    println!("slow replies at these percentages of that time: {slow:?}");
+    p99
+}
+
+/// Waits until the labels show the `busy` workers. Until then, the API server needs most of a small
+/// machine for the patches.
+async fn wait_for_labels(cluster: &Cluster, busy: usize) {
+    let path = "/api/v1/namespaces/many/pods?labelSelector=evenkeel.dev/state%3Dbusy";
+    let are_labeled = async || {
+        sleep(Duration::from_secs(30)).await;
+        let list = cluster.admin.get(path).await.expect("a list");
+        items(&list["items"]).len() == busy
+    };
+    cluster.until("the labels are current", are_labeled).await;
+    // Reading the list has delayed some reports.
+    sleep(2 * REPORT_INTERVAL).await;
 }
 
 /// Sends each worker's first report, which labels its pod, and returns the workers.

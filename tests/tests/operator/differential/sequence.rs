@@ -79,6 +79,23 @@ impl Sequence {
             steps,
         }
     }
+
+    /// Returns how many of `replicas` pods a rollout must keep available.
+    pub fn min_available(&self, replicas: u64) -> u64 {
+        let unavailable = match self.max_unavailable.as_str() {
+            Some(text) => {
+                replicas
+                    * text
+                        .trim_end_matches('%')
+                        .parse::<u64>()
+                        .expect("a percentage")
+                    / 100
+            }
+            None => self.max_unavailable.as_u64().expect("a number"),
+        };
+        // Without a surge, a rollout could not begin.
+        replicas.saturating_sub(unavailable.max((self.max_surge == 0).into()))
+    }
 }
 
 fn random_step(rng: &mut Rng) -> Step {

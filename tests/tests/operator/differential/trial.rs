@@ -157,12 +157,17 @@ impl Trial {
         };
         let ready = both(&is_serving);
         let updated = both(&|pod| is_serving(pod) && pod.version == version);
+        // A Fleet that is still rolling out may use `maxUnavailable`, as the Deployment has before.
+        let needed = match self.may_lag {
+            true => ready[0].min(self.sequence.min_available(self.replicas)),
+            false => ready[0],
+        };
         let is_outdated = |pod: &Pod| pod.version != version && !pod.is_deleting;
         let is_rolled_out = updated[0] == self.replicas && !self.is_rolling(deployment);
         let still_work = count(fleet, |pod| {
             is_outdated(pod) && pod.is_working() && !pod.is_stopping
         });
-        let problem = if ready[1] < ready[0] {
+        let problem = if ready[1] < needed {
             "has fewer Ready pods"
         } else if is_rolled_out && !self.may_lag && (updated[1] < updated[0] || still_work > 0) {
             "reaches the new template later"
