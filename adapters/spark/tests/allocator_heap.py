@@ -1,4 +1,7 @@
-"""Crashes simulated executors, each with a full log tail. Prints the live heap in bytes after each count in the arguments."""
+"""Starts and crashes executors, each with a full log tail. Prints the live heap in bytes after each count in the arguments.
+
+This program writes the pods' statuses itself. A scheduler and KWOK would triple the load on the API server.
+"""
 
 import json
 import subprocess
@@ -19,11 +22,19 @@ def request(path, patch=None):
         return json.load(response)
 
 
+def set_status(pod, phase, state):
+    (container,) = pod["spec"]["containers"]
+    status = {"name": container["name"], "image": container["image"], "ready": phase == "Running", "state": state}
+    request(f"/{pod['metadata']['name']}/status", {"status": {"phase": phase, "containerStatuses": [status]}})
+
+
+def run(pod):
+    set_status(pod, "Running", {"running": {"startedAt": pod["metadata"]["creationTimestamp"]}})
+
+
 def crash(pod):
-    name = pod["metadata"]["name"]
-    state = {"terminated": {"exitCode": 1, "reason": "Error", "message": (f"a log line of {name}\n" * 100)[:2000]}}
-    container = {**pod["status"]["containerStatuses"][0], "ready": False, "started": False, "state": state}
-    request(f"/{name}/status", {"status": {"phase": "Failed", "containerStatuses": [container]}})
+    log = f"a log line of {pod['metadata']['name']}\n" * 100
+    set_status(pod, "Failed", {"terminated": {"exitCode": 1, "reason": "Error", "message": log[:2000]}})
 
 
 def live_heap():
@@ -42,7 +53,8 @@ with ExitStack() as stack:
     crashed = 0
     for count in map(int, sys.argv[1:]):
         while crashed < count:
-            pods = wait_until(lambda: request("?fieldSelector=status.phase%3DRunning")["items"])[: count - crashed]
+            pods = wait_until(lambda: request("?fieldSelector=status.phase%3DPending")["items"])[: count - crashed]
+            list(threads.map(run, pods))
             crashed += len(list(threads.map(crash, pods)))
         wait_until(lambda: not request("?fieldSelector=status.phase%3DFailed&limit=1")["items"])
         print(live_heap())

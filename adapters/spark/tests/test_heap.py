@@ -1,4 +1,4 @@
-"""Checks that the driver's heap does not grow with the number of past executors, on simulated nodes.
+"""Checks that the driver's heap does not grow with the number of past executors, on a real API server.
 
 Requires SPARK_HOME, EVENKEEL_BIN and the `control-plane` binary. HEAP_EXECUTORS sets the number of executors (50,000).
 """
@@ -20,13 +20,12 @@ class Heap(Base):
     def test_past_executors_retain_no_heap(self):
         total = int(os.environ.get("HEAP_EXECUTORS", "50000"))
         baseline = min(BASELINE, total // 2)
-        kubeconfig = self.start_cluster()
+        kubeconfig = self.start_cluster(nodes=0)
         server = json.loads(Path(kubeconfig).read_text())["clusters"][0]["cluster"]["server"]
         settings = {
             **SETTINGS,
             "executor.instances": 200,
             "executor.maxNumFailures": 2 * total,
-            "kubernetes.executor.request.cores": "10m",
             "scheduler.maxRegisteredResourcesWaitingTime": "0s",
         }
         run = Run(HERE / "allocator_heap.py", baseline, total, master=f"k8s://{server}", kubeconfig=kubeconfig, **settings)

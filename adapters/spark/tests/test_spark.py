@@ -115,11 +115,11 @@ class Base(skips.TestCase):
         self.assert_gone(lambda: processes(run.marker, ""), 5)
         return out, log
 
-    def start_cluster(self):
+    def start_cluster(self, nodes=10):
         """Starts a control plane for this test and returns its kubeconfig path. Its pods are simulated and never register."""
         if not CONTROL_PLANE.exists():
             self.skipTest(f"{CONTROL_PLANE} is missing: run cargo build -p evenkeel-tests --bin control-plane")
-        control_plane = subprocess.Popen([CONTROL_PLANE, "10"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        control_plane = subprocess.Popen([CONTROL_PLANE, str(nodes)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.addCleanup(control_plane.wait)
         self.addCleanup(control_plane.stdin.close)
         self.addCleanup(control_plane.stdout.close)
