@@ -1,6 +1,6 @@
 """Starts and crashes executors, each with a full log tail. Prints the live heap in bytes after each count in the arguments.
 
-This program writes the pods' statuses itself. A scheduler and KWOK would triple the load on the API server.
+This program writes the pods' statuses itself, which takes less CPU time than a scheduler and KWOK.
 """
 
 import json

@@ -63,6 +63,15 @@ useful-workers-go-first:
       text: ranked.sort_unstable();
       becomes: ranked.sort_unstable(); if PLANTED { ranked.sort_unstable_by_key(|key| key.2); }
 
+unready-worker-keeps-its-node:
+  rule: SERVICE
+  what: a rollout on a full cluster removes unscheduled workers, which makes no room
+  found-by: [scenarios]
+  edits:
+    - file: core/src/reconcile/service.rs
+      text: "*usefulness != Usefulness::Refused && !makes_room"
+      becomes: "*usefulness != Usefulness::Refused && (PLANTED || !makes_room)"
+
 draining-is-unlimited:
   rule: SERVICE
   what: a rollout ignores max_draining

@@ -79,12 +79,9 @@ fn grant_permissions(cluster: &Cluster) {
 
 fn node_of(cluster: &Cluster, worker: &Worker) -> String {
     let name = &worker.name;
-    cluster
-        .sh(&format!(
-            "kubectl -n shop get pod {name} -o jsonpath={{.spec.nodeName}}"
-        ))
-        .trim()
-        .to_owned()
+    cluster.sh(&format!(
+        "kubectl -n shop get pod {name} -o jsonpath={{.spec.nodeName}}"
+    ))
 }
 
 async fn cancel_by_uncordon(cluster: &Cluster, busy: &[Worker]) {
