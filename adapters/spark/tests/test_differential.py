@@ -110,7 +110,7 @@ class Sequences(skips.TestCase):
             for result in pool.map(run, seeds):
                 with self.subTest(seed=result.sequence.seed):
                     if result.violations:
-                        self.fail(result.report())
+                        self.fail(result.report(is_brief=True))
 
 
 if __name__ == "__main__":

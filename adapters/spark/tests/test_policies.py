@@ -6,10 +6,13 @@ Requires SPARK_HOME, and EVENKEEL_BIN unless EVENKEEL_JAR contains the binary. `
 import json
 import os
 import re
+import signal
 import subprocess
 import tempfile
 import threading
+import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from functools import partial
 from http.server import HTTPServer, SimpleHTTPRequestHandler
@@ -17,6 +20,7 @@ from itertools import count
 from pathlib import Path
 
 import skips
+from allocators import child_pids
 from api_server import wait_until
 from differential.application import Application, Settings
 from differential.cluster import Namespace, control_plane
@@ -100,6 +104,33 @@ class Applications(skips.TestCase):
             job = app.observation.jobs[-1]
             self.assertEqual((job.charged, bool(job.error)), (charged, True in charged))
         self.assertRegex(self.log(), r"Lost executor 1 .*low on resource: ephemeral-storage.* was using 88Gi")
+
+    def test_an_executor_that_is_killed_with_a_lower_target_is_not_replaced(self):
+        app = self.start()
+        (child,) = child_pids(self.driver.process.pid, "evenkeel")
+        app.finish(app.occupy(app.submit(2), 2, "two executors"))
+        # A slow evenkeel must not learn of the exit before it learns of the target.
+        os.kill(child, signal.SIGSTOP)
+        with ThreadPoolExecutor(1) as pool:
+            kill = pool.submit(self.driver.call, "kill executor", "2")
+            time.sleep(0.5)
+            while_paused = set(app.executors)
+            os.kill(child, signal.SIGCONT)
+            kill.result()
+        app.wait_until(lambda: set(app.kubelet.pods) == {"1"}, "the scale-down")
+        self.assertEqual((while_paused, app.kubelet.highest_id), ({"1", "2"}, 2))
+
+    def test_a_hung_child_does_not_block_a_scale_down(self):
+        app = self.start()
+        (child,) = child_pids(self.driver.process.pid, "evenkeel")
+        app.finish(app.occupy(app.submit(2), 2, "two executors"))
+        os.kill(child, signal.SIGSTOP)
+        try:
+            self.driver.call("kill executor", "2")
+            app.wait_until(lambda: "2" not in app.executors, "the executor's exit")
+            self.assertNotIn("Evenkeel does not respond", self.log())
+        finally:
+            os.kill(child, signal.SIGCONT)
 
     def test_the_loss_reason_of_a_drained_executor_names_the_cause(self):
         app = self.start()

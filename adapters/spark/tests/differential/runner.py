@@ -29,15 +29,21 @@ class Result:
     documented: set[str] = field(default_factory=set)
     # The most by which Evenkeel was slower than Spark, in seconds.
     lag: float = 0
-    traces: str = ""
+    # The events under each allocator.
+    traces: dict[str, list[str]] = field(default_factory=dict)
 
     def summary(self) -> str:
         verdict = "FAILED" if self.violations else "ok"
         figures = f"{self.steps_run} steps in {self.seconds:.0f} s, at most {self.lag:.1f} s behind Spark"
         return f"seed {self.sequence.seed}: {verdict}; {figures}; documented differences: {', '.join(sorted(self.documented)) or 'none'}"
 
-    def report(self) -> str:
-        return "\n".join([*self.violations, str(self.sequence), self.traces])
+    def report(self, is_brief: bool = False) -> str:
+        """A brief report has only the last step's events, so that it fits into a CI log."""
+        lines = [*self.violations, str(self.sequence)]
+        for name, events in reversed(self.traces.items()):
+            start = max((index for index, event in enumerate(events) if is_brief and " STEP " in event), default=0)
+            lines += [f"---- trace under {name}", *events[start:]]
+        return "\n".join(lines)
 
 
 class Runner:
@@ -62,7 +68,7 @@ class Runner:
                 self._run_steps(sequence, apps, result)
             except (AssertionError, CannotContinueError, DriverError, OSError) as error:
                 result.violations.append(f"the test could not run the sequence: {error!r}")
-            result.traces = "\n".join(line for name, app in apps.items() for line in (f"---- trace under {name}", *app.events))
+            result.traces = {name: list(app.events) for name, app in apps.items()}
         if not result.steps_run:
             self.close()  # a JVM may hold a half-started application
         result.seconds = time.monotonic() - started

@@ -31,14 +31,14 @@ final class BackendPoller {
     this.gracePeriod = Duration.ofMillis(conf.getTimeAsMs("spark.kubernetes.dynamicAllocation.deleteGracePeriod", "5s"));
   }
 
-  /** Reports what has changed since the previous call. */
+  /** Reports what has changed since the previous call. The backend's lock orders calls from different threads. */
   void poll() {
-    Set<String> registered;
-    Set<String> decommissioning;
     synchronized (backend) {
-      registered = Scala.toMap(backend.getExecutorsWithRegistrationTs()).keySet();
-      decommissioning = Scala.toMap(backend.executorsPendingDecommission()).keySet();
+      report(Scala.toMap(backend.getExecutorsWithRegistrationTs()).keySet(), Scala.toMap(backend.executorsPendingDecommission()).keySet());
     }
+  }
+
+  private void report(Set<String> registered, Set<String> decommissioning) {
     List<String> added = difference(registered, lastRegistered);
     if (!added.isEmpty()) {
       executors.onRegistered(added);

@@ -50,9 +50,11 @@ public final class PodAllocator {
   private final Kubeconfig kubeconfig;
   private final AllocatorPods pods;
   private final FleetManager manager;
+  private final AllocatorTargets targets;
   private final boolean usesClaims;
   private volatile SparkContext sc;
   private volatile ExecutorTracker executors;
+  private volatile BackendPoller poller;
   private boolean stopping;
 
   /** Starts Evenkeel without executors. If this throws, nothing is left running, and Spark's allocator can take over. */
@@ -99,6 +101,7 @@ public final class PodAllocator {
       throw e;
     }
     manager = started;
+    targets = new AllocatorTargets(manager);
     // Spark reads these settings right after it has constructed the allocator, so the decision to hand over cannot wait
     // until start(). Without pod snapshots, Spark's lifecycle manager neither deletes pods nor reports losses.
     conf.set(WATCHER, "false").set(POLLING, "false");
@@ -136,7 +139,7 @@ public final class PodAllocator {
     executors.setDisruptionHandler(new PodDisruptions(conf, executors, manager.timer, this::readPod)::onDisrupted);
     failureLimit.attach(sc);
     PodRefresher.start(conf, pods, manager);
-    BackendPoller poller = new BackendPoller(conf, backend, executors, failureLimit, manager.timer);
+    poller = new BackendPoller(conf, backend, executors, failureLimit, manager.timer);
     manager.timer.every(POLL_INTERVAL, () -> {
       if (sc.isStopped()) {
         onContextStopped();
@@ -192,11 +195,15 @@ public final class PodAllocator {
     }
   }
 
-  /** Sets the number of executors of each profile, without blocking. */
+  /** Sets the number of executors of each profile. */
   public void setTargets(scala.collection.immutable.Map<ResourceProfile, Object> totals) {
-    Map<ResourceProfile, Integer> targets = new HashMap<>();
-    Scala.toMap(totals).forEach((profile, total) -> targets.put(profile, (Integer) total));
-    manager.setTargets(targets);
+    Map<ResourceProfile, Integer> counts = new HashMap<>();
+    Scala.toMap(totals).forEach((profile, total) -> counts.put(profile, (Integer) total));
+    targets.set(counts, () -> {
+      if (poller != null) {
+        poller.poll();
+      }
+    });
   }
 
   /** Returns whether the executor must not register, because its pod is gone. */
@@ -222,9 +229,9 @@ public final class PodAllocator {
       manager.discard();
       kubeconfig.close();
     } else {
-      Map<ResourceProfile, Integer> targets = new HashMap<>();
-      manager.groups.active().forEach(group -> targets.put(group.profile, 0));
-      manager.setTargets(targets);
+      Map<ResourceProfile, Integer> zeros = new HashMap<>();
+      manager.groups.active().forEach(group -> zeros.put(group.profile, 0));
+      manager.setTargets(zeros);
     }
   }
 
