@@ -1,7 +1,7 @@
 //! Fleet configuration, with one struct per family of rules.
 //!
-//! [`Config`] deliberately does not implement `Default`: the defaults are in `evenkeel::defaults`,
-//! and docs/config.md lists each key with its default. A [`Span`] is a duration in milliseconds.
+//! Start from `Config::default()`. docs/config.md lists each key with its
+//! [default](crate::defaults). A [`Span`] is a duration in milliseconds.
 
 use crate::{
     input::Shutdown,

@@ -3,17 +3,41 @@
 //!
 //! This crate uses no I/O, clock, randomness, async, threads or logging. A test enforces this.
 //!
-//! - [`reconcile`] makes all decisions.
+//! ```
+//! use evenkeel_core::{Config, Desired, ExecutorId, Snapshot, reconcile};
+//! use evenkeel_core::{input::Phase, observed::PodView, output::Action};
+//!
+//! let config = Config::default();
+//! let desired = Desired::from_targets([("workers", 3)]);
+//!
+//! // One executor is running, and another one has failed.
+//! let running = PodView::running("demo", ExecutorId::new(1, 1), "workers");
+//! let mut failed = PodView::running("demo", ExecutorId::new(1, 2), "workers");
+//! (failed.phase, failed.main) = (Phase::Failed, None);
+//! let snapshot = Snapshot::from_pods(&config, "demo", &desired, vec![running, failed]);
+//!
+//! let plan = reconcile(&snapshot, &desired, &config);
+//! let actions = plan.decisions.iter().map(|decision| match &decision.action {
+//!     Action::Create { executor, .. } => format!("create {executor}"),
+//!     Action::Delete { executor, .. } => format!("delete {executor}"),
+//!     other => format!("{other:?}"),
+//! });
+//! assert_eq!(Vec::from_iter(actions), ["delete 1-2", "create 2-1", "create 2-2"]);
+//! ```
+//!
+//! - [`reconcile()`] makes all decisions.
 //! - [`Snapshot`] is the known state at one point in time. It changes only through
 //!   [`Snapshot::apply`].
-//! - [`Controller`] is the state machine that drives both, turning inputs into outputs. Production,
-//!   the simulator and the tests all run this same code.
+//! - [`Controller`] is the state machine that drives both, turning inputs into outputs. Use it to
+//!   follow a fleet over time, as `examples/controller.rs` does. Production, the simulator and the
+//!   tests all run this same code.
 //! - [`observed`] has the inputs, and [`output`] the outputs.
 //! - [`flight`] records inputs and outputs, and replays them.
 #![forbid(unsafe_code)]
 
 pub mod config;
 pub mod controller;
+pub mod defaults;
 mod deprecated;
 pub mod details;
 #[doc(hidden)]

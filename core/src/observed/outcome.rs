@@ -140,10 +140,23 @@ impl Denial {
 pub struct Error {
     /// The kind of error, which is all that decisions use.
     pub failure: Failure,
+    /// The cluster's own description of the error, for people. Flight records omit it.
+    #[serde(skip)]
+    pub message: Option<Name>,
+}
+
+impl Error {
+    /// Returns an error with the cluster's own description.
+    #[must_use]
+    pub fn with_message(failure: Failure, message: impl Into<Name>) -> Self {
+        let message = Some(message.into());
+        Self { failure, message }
+    }
 }
 
 impl From<Failure> for Error {
     fn from(failure: Failure) -> Self {
-        Self { failure }
+        let message = None;
+        Self { failure, message }
     }
 }

@@ -3,9 +3,10 @@
 use super::{Error, WorkerView};
 use crate::{
     input::{ClaimView, ContainerView, Labels, MemoryView, Phase},
-    types::{Name, Revision, Uid},
+    types::{ExecutorId, Group, Name, Revision, Span, Uid},
 };
 use serde::{Deserialize, Serialize};
+use std::num::NonZeroU64;
 
 /// The parts of a pod that decisions use. An adapter starts from
 /// [`accepted`](Self::accepted), and sets the fields that it knows.
@@ -57,6 +58,10 @@ pub struct PodView {
     /// The restarts and the recorded state of the pod's worker (SERVICE).
     #[serde(default, skip_serializing_if = "WorkerView::is_default")]
     pub worker: WorkerView,
+    /// How long a finished pod's main container ran, if the cluster reports it. This replaces the
+    /// time that the controller observed, which depends on how often the cluster is polled (FAIL-2).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub run_time: Option<Span>,
 }
 
 impl PodView {
@@ -83,6 +88,27 @@ impl PodView {
             claims: Vec::new(),
             message: None,
             worker: WorkerView::default(),
+            run_time: None,
+        }
+    }
+
+    /// Returns the view of an executor's pod that is running and Ready on the node `node`, at
+    /// revision 1. Its UID is its name, and it has no template label.
+    #[must_use]
+    pub fn running(fleet: &str, executor: ExecutorId, group: impl Into<Group>) -> Self {
+        let name = executor.pod_name(fleet);
+        let labels = Labels {
+            executor: Some(executor.to_string().into()),
+            group: Some(group.into()),
+            ..Labels::default()
+        };
+        let uid = Uid::from(&*name);
+        Self {
+            phase: Phase::Running,
+            node: Some("node".into()),
+            ready: true,
+            main: Some(ContainerView::Running),
+            ..Self::accepted(name, labels, uid, Revision(NonZeroU64::MIN))
         }
     }
 }

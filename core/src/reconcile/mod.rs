@@ -50,6 +50,34 @@ pub struct Desired {
 }
 
 impl Desired {
+    /// Returns a desired state with these groups and targets. Each group has the template hash 0.
+    #[must_use]
+    pub fn from_targets<G: Into<Group>>(targets: impl IntoIterator<Item = (G, u64)>) -> Self {
+        let spec = |target| DesiredGroup {
+            target,
+            maximum: None,
+            template: 0,
+        };
+        let groups = targets.into_iter();
+        Self {
+            groups: groups
+                .map(|(group, target)| -> (Group, _) { (group.into(), spec(target)) })
+                .collect(),
+            ..Self::default()
+        }
+    }
+
+    /// Returns the change that gives this complete state to a controller or a snapshot.
+    #[must_use]
+    pub fn to_change(&self) -> DesiredChange {
+        DesiredChange {
+            whole: Some(self.groups.clone().into_iter().collect()),
+            suspend: Some(self.suspended),
+            shutdown: self.shutdown,
+            ..DesiredChange::default()
+        }
+    }
+
     /// Applies a change to the desired state.
     pub fn apply(&mut self, change: &DesiredChange) {
         if let Some(whole) = &change.whole {
@@ -70,7 +98,25 @@ impl Desired {
 }
 
 /// Computes the actions and notices that move the fleet from its observed state toward the desired
-/// state.
+/// state. See the [crate documentation](crate) for an example.
+///
+/// # Preconditions
+/// The plan has no actions unless the snapshot [is acting](Snapshot::is_acting) (LIVE-1).
+/// [`Snapshot::from_pods`] returns such a snapshot. One from [`Snapshot::new`] must first
+/// [observe](Snapshot::observe) these inputs, and the status names the first that is missing:
+///
+/// | input | reason while it is missing |
+/// | --- | --- |
+/// | `Desired`, with [all groups](Desired::to_change) | `NoDesired` |
+/// | `Lease`, with `Held` | `NoLease` |
+/// | `Listed`, started after the lease was acquired | `NotSynced` |
+///
+/// The snapshot must also observe every later change of `desired`, because it records which
+/// executors such a change releases.
+///
+/// The function changes nothing, so it returns the same plan until that plan is
+/// [applied](crate::Change::Issued) to the snapshot. A [`Controller`](crate::Controller) takes care
+/// of all this.
 ///
 /// `Plan::wake` does not include the lease's expiry, which the controller tracks separately.
 #[must_use]

@@ -26,6 +26,7 @@ pub(crate) fn from_view(
     let ran = executor.started_reported
         || executor.is_registered()
         || executor.was_healthy
+        || view.run_time.is_some()
         || view.phase == Phase::Running
         || view.main == Some(ContainerView::Running);
     let signs = Signals {

@@ -25,6 +25,7 @@ mod extra_resources;
 mod failures;
 mod fallbacks;
 mod findings;
+mod from_pods;
 mod gang;
 pub(crate) mod groups;
 mod index;
@@ -271,7 +272,8 @@ pub struct ExecutorState<'a> {
 }
 
 impl Snapshot {
-    /// Creates an empty snapshot for the fleet with the given name.
+    /// Creates an empty snapshot for the fleet with the given name. It allows no actions until it
+    /// [is acting](Self::is_acting); [`from_pods`](Self::from_pods) returns one that is.
     #[must_use]
     pub fn new(config: &Config, fleet: Name) -> Self {
         let mut snapshot = Self::default();

@@ -281,11 +281,7 @@ impl<S: Scope> Reducer<'_, S> {
         executor: &mut Executor,
         view: &PodView,
     ) {
-        // Use the previous state to decide whether the executor started successfully, because this
-        // observation may show that it has failed.
-        if executor.started_successfully(self.config, self.now).is_ok() {
-            self.mark_healthy(id, executor);
-        }
+        self.update_health(id, executor, view);
         let transition = self.classify_transition(executor, view);
         self.store_view(executor, view, &transition);
         close_write(executor, transition.is_first());
@@ -294,6 +290,19 @@ impl<S: Scope> Reducer<'_, S> {
         self.apply_disruption_condition(executor, view, &transition);
         self.apply_class_change(id, executor, &transition);
         self.cancel_outdated_deletion(executor, view, &transition);
+    }
+
+    /// FAIL-2: decides whether the executor has started successfully. Unless the cluster reports a
+    /// run time, this uses the previous state, because the observation may show a failure.
+    fn update_health(&mut self, id: ExecutorId, executor: &mut Executor, view: &PodView) {
+        let is_timed = self.config.engine == EngineMode::None && !executor.is_finished();
+        match view.run_time.filter(|_| is_timed) {
+            Some(time) if time < self.config.failing.healthy_after => executor.was_healthy = false,
+            None if executor
+                .started_successfully(self.config, self.now)
+                .is_err() => {}
+            _ => self.mark_healthy(id, executor),
+        }
     }
 
     /// Compares an observation with the executor's known state. Raises a finding if a finished pod
@@ -316,7 +325,8 @@ impl<S: Scope> Reducer<'_, S> {
             before,
             class,
             finished,
-            run_time: (finished && !was_finished).then(|| executor.run_time(self.now)),
+            run_time: (finished && !was_finished)
+                .then(|| view.run_time.unwrap_or_else(|| executor.run_time(self.now))),
         }
     }
 

@@ -152,6 +152,7 @@ impl Cluster {
         view.claims = record.claims.clone();
         view.message = keys.message.as_ref().map(name);
         view.worker = keys.worker;
+        view.run_time = keys.run_time.map(|time| time.0);
         view
     }
 

@@ -258,6 +258,7 @@ pub struct PodKeys {
     pub exit_code: Option<i32>,
     pub reason: Option<String>,
     pub message: Option<String>,
+    pub run_time: Option<Duration>,
     pub worker: WorkerView,
 }
 
