@@ -17,6 +17,17 @@ install_packages() {
   fi
 }
 
+# Like install_packages, with a policy that keeps the packages from starting system services.
+install_packages_without_services() (
+  policy=/usr/sbin/policy-rc.d
+  if [ "$(id -u)" = 0 ] && [ ! -e $policy ]; then
+    trap 'rm -f $policy' EXIT
+    printf '#!/bin/sh\nexit 101\n' >$policy
+    chmod +x $policy
+  fi
+  install_packages "$@"
+)
+
 # Tests wait for conditions and are not retried. The exceptions are three tests of a documented time limit, which a stalled
 # machine can miss: how soon the executors of a killed program are gone. They run alone and are retried once.
 retry_once() { "$@" || "$@"; }

@@ -5,23 +5,13 @@ source .ci/lib/python.sh
 
 oldest=(celery==5.3.0 kombu==5.3.0 billiard==4.1.0 redis==4.5.5)
 
-# The tests start their own brokers. This policy keeps the packages from starting system services.
-install_brokers() (
-  policy=/usr/sbin/policy-rc.d
-  if [ "$(id -u)" = 0 ] && [ ! -e $policy ]; then
-    trap 'rm -f $policy' EXIT
-    printf '#!/bin/sh\nexit 101\n' >$policy
-    chmod +x $policy
-  fi
-  install_packages redis-server rabbitmq-server openssl
-)
-
 run_tests() {
   celery --version
   pytest -p no:cacheprovider adapters/python/tests/{test_celery,celery_matrix,celery_on_redis}.py
 }
 
-install_brokers
+# The tests start their own brokers.
+install_packages_without_services redis-server rabbitmq-server openssl
 if [ -z "${EVENKEEL_BIN-}" ]; then
   build_evenkeel
   export EVENKEEL_BIN=$PWD/target/debug/evenkeel

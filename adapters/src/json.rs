@@ -82,7 +82,9 @@ pub fn warning(warning: &Warning) -> Value {
     };
     value["diagnostic"] = diagnostic.name().into();
     match diagnostic {
-        Diagnostic::OperationFailed { operation, failure } => {
+        Diagnostic::OperationFailed {
+            operation, failure, ..
+        } => {
             value["operation"] = operation.name().into();
             value["error"] = error_name(failure).into();
         }

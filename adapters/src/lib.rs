@@ -27,6 +27,7 @@
 //! | `kubernetes` | executors as pods, in Kubernetes |
 //! | `kube` | like `kubernetes`, but builds only if your program selects a `k8s-openapi` version |
 //! | `process` | executors as local processes; Unix only; includes `fake` |
+//! | `backend` | executors as jobs of any system that can start, stop and list them, such as Slurm |
 //! | `fake` | an in-memory Kubernetes with virtual time, for your tests |
 //! | `file` | fleet files |
 //! | `http` | a control API for engines in other languages, and metrics; includes `file` and `page` |
@@ -48,6 +49,8 @@ compile_error!(
 );
 
 pub mod autoscale;
+#[cfg(feature = "backend")]
+pub mod backend;
 pub mod defaults;
 mod deprecated;
 #[cfg(feature = "driver")]
@@ -64,6 +67,8 @@ pub mod http;
 pub mod json;
 #[cfg(feature = "kube")]
 pub mod kube;
+#[cfg(any(feature = "backend", feature = "kube"))]
+mod lease_file;
 mod lock;
 pub mod meaning;
 mod merge;
@@ -86,7 +91,15 @@ mod reporter;
 pub mod shell;
 mod stat;
 pub mod status;
-#[cfg(any(feature = "fake", feature = "process"))]
+#[cfg(any(feature = "backend", feature = "fake"))]
+#[cfg_attr(
+    not(feature = "fake"),
+    allow(
+        dead_code,
+        unused_imports,
+        reason = "only the fake uses all of the store"
+    )
+)]
 mod store;
 pub mod template;
 #[cfg(any(feature = "http", feature = "kube"))]

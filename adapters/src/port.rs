@@ -1,9 +1,10 @@
 //! The [`Cluster`] trait: Evenkeel's interface to Kubernetes, the in-memory fake and local
 //! processes.
 //!
-//! Implement it to run executors elsewhere. The most important rule is never to report more than is
-//! known: if an action may have taken effect, return `Unclear`, and the core will determine what
-//! happened. The project's conformance suite (`tests/conformance`) tests an implementation.
+//! To run executors on a system that can only start, stop and list jobs, implement the much smaller
+//! trait `backend::Backend` instead (feature `backend`). Implement [`Cluster`] itself only if the
+//! system meets [its assumptions](Cluster#assumptions). The project's conformance suite
+//! (`tests/conformance`) tests both kinds of implementation.
 //!
 //! ```
 //! use evenkeel::{fake::{FakeCluster, World, WorldConfig}, port::{Cluster, ListParams}};
@@ -22,7 +23,7 @@ use crate::{
 };
 use async_trait::async_trait;
 use evenkeel_core::{
-    Name, Revision, Uid,
+    Config, Group, Name, Revision, Uid,
     config::GroupConfig,
     input::{Failure, Grant, Listing, Outcome, WatchEnd, WatchEvent},
     observed,
@@ -34,9 +35,27 @@ use std::{collections::BTreeMap, io, time::Duration};
 
 /// A cluster, scoped to one fleet.
 ///
-/// Implementations must not retry on their own; the core decides what to retry and when. If a
-/// future is dropped, its request may or may not have taken effect.
+/// Never report more than is known: if a request may have taken effect, return `Unclear`, and the
+/// core will determine what happened. Implementations must not retry on their own; the core decides
+/// what to retry and when. If a future is dropped, its request may or may not have taken effect.
 ///
+/// # Assumptions
+/// - **Names are unique.** A create for a name that exists returns `Exists` with that pod, so
+///   repeating a create is safe. Each pod has a UID that no other pod of that name has had.
+/// - **Changes are ordered.** Each one gets a higher revision. A list is complete at its revision and
+///   includes every finished write, and a watch delivers every later change in order. A watch that
+///   cannot do so must end, and an idle one needs a bookmark within `watch_silence`.
+/// - **An error is never an empty list.** The core treats a pod that is not listed as gone.
+/// - **A finished pod stays listed** until it is deleted, and never runs again.
+/// - **A deleted pod never returns**, also not to the next driver. It is first seen with
+///   `deleting` set, and leaves the watch once it has stopped.
+/// - **Preconditions are atomic.** A delete with an outdated UID or revision has no effect.
+/// - **Pods outlive the driver**, with their names, UIDs and labels. Revisions need not.
+/// - **All drivers share the Lease**, and each write of it is a compare-and-swap.
+/// - **A termination is described in Kubernetes' terms**, such as the reason `OOMKilled`.
+///   [`ends::TABLE`](evenkeel_core::ends::TABLE) and `docs/causes.md` list them.
+///
+/// # Methods
 /// The fleet calls [`list_pods`](Self::list_pods), [`watch_pods`](Self::watch_pods) and
 /// [`submit`](Self::submit), which return the extensible types of [`observed`]. By default they
 /// convert the results of [`list`](Self::list), [`watch`](Self::watch) and
@@ -60,6 +79,19 @@ pub trait Cluster: Send + Sync + 'static {
     /// Returns `true` if executors are local processes, which need a command but no image.
     fn runs_processes(&self) -> bool {
         false
+    }
+
+    /// Checks that a fleet can run on this cluster, before it starts. `pods` yields a group and a
+    /// sample manifest for each of the fleet's templates. The default accepts every fleet.
+    ///
+    /// # Errors
+    /// The fleet needs a feature that the cluster lacks.
+    fn check_support(
+        &self,
+        _config: &Config,
+        _pods: &mut dyn Iterator<Item = (Group, String)>,
+    ) -> Result<(), Unsupported> {
+        Ok(())
     }
 
     /// Lists all pods of the fleet at one revision, plus anything else that `options` selects.
@@ -252,6 +284,18 @@ pub trait Cluster: Send + Sync + 'static {
     /// Returns the number of requests sent so far, by Kubernetes verb (`create`, `delete`, `get`,
     /// `list`, `patch`, `update`, `watch`).
     fn calls(&self) -> BTreeMap<&'static str, u64>;
+}
+
+/// A fleet needs a feature that its cluster lacks. `Display` names it.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct Unsupported(String);
+
+impl Unsupported {
+    /// Returns an error with a message that names the setting or the template's field.
+    pub fn new(message: impl Into<String>) -> Self {
+        Self(message.into())
+    }
 }
 
 /// A stream of an executor's output. Chunks may end in the middle of a line or a character. An

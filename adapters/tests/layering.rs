@@ -7,7 +7,7 @@ use std::{
     path::Path,
 };
 
-const CLUSTER_ADAPTERS: [&str; 3] = ["fake", "kube", "process"];
+const CLUSTER_ADAPTERS: [&str; 4] = ["backend", "fake", "kube", "process"];
 /// The adapters that drive or present a fleet. They are built on the shell.
 const FRONT_ENDS: [&str; 6] = ["driver", "file", "http", "operator", "page", "reporter"];
 /// The shell's types that the crate root re-exports.
@@ -149,14 +149,15 @@ fn cluster_adapters_depend_on_the_port_and_not_on_the_shell() {
     }
 }
 
-/// A change to the simulation must not change how local processes run in production.
+/// A change to the simulation must not change how processes and jobs run in production.
 #[test]
-fn process_cluster_shares_only_the_store_with_the_fake() {
+fn production_clusters_share_only_the_store_with_the_fake() {
     let graph = module_graph();
     assert!(graph["process"].contains("store") && graph["fake"].contains("store"));
     let simulation = ["fake", "process_testing"];
     assert!(simulation.iter().all(|module| graph.contains_key(*module)));
     assert_eq!(find_chain(&graph, "process", &simulation), None);
+    assert_eq!(find_chain(&graph, "backend", &simulation), None);
     assert_eq!(find_chain(&graph, "store", &CLUSTER_ADAPTERS), None);
 }
 

@@ -27,7 +27,6 @@ pub(crate) mod events;
 mod gzip;
 mod karpenter;
 mod lease;
-mod lease_file;
 mod log;
 mod owner;
 mod owner_repair;
@@ -54,7 +53,6 @@ use self::{
     config::LoadedConfig,
     karpenter::KarpenterDetector,
     lease::LeaseObject,
-    lease_file::LeaseFile,
     transport::{RequestError, Transport, TransportError, encode},
 };
 use crate::{
@@ -72,6 +70,7 @@ use crate::{
         view::resized,
         waits::{Known, PendingReason},
     },
+    lease_file::LeaseFile,
     lock::lock,
     port::{
         Cluster, Lease, LeaseError, LeaseRequest, ListParams, LogError, LogParams, LogText, Request,

@@ -6,6 +6,7 @@ use crate::{
     port::PRIVATE_TMPDIR_ENV_VAR,
     template::{
         FieldPath,
+        command::{self, take_field, unused_spec_fields},
         known::{field, fields_of},
     },
 };
@@ -67,45 +68,6 @@ pub(super) struct Program {
     has_private_tmpdir: bool,
 }
 
-/// Removes and returns the value at `path`. The fields left in the pod afterward are those that
-/// have no effect on a process.
-fn take_field(from: &mut Value, path: &[&str]) -> Value {
-    let Some((key, rest)) = path.split_first() else {
-        return from.take();
-    };
-    if from.is_null() {
-        *from = Map::new().into();
-    }
-    let map = from.as_object_mut();
-    map.map_or(Value::Null, |map| {
-        take_field(map.entry(*key).or_insert(Value::Null), rest)
-    })
-}
-
-/// Collects the paths of the fields in `original` that `take_field` did not consume.
-fn collect_unused(
-    original: &Value,
-    remaining: &Value,
-    path: &FieldPath,
-    found: &mut Vec<FieldPath>,
-) {
-    let empty_values = [Value::Null, Map::new().into(), Vec::<Value>::new().into()];
-    match original {
-        _ if empty_values.contains(remaining) => {}
-        _ if original == remaining => found.push(path.clone()),
-        Value::Object(map) => {
-            for (key, original) in map {
-                collect_unused(original, &remaining[key], &path.then(&**key), found);
-            }
-        }
-        _ => {
-            for (index, original) in original.as_array().into_iter().flatten().enumerate() {
-                collect_unused(original, &remaining[index], &path.then(index), found);
-            }
-        }
-    }
-}
-
 fn text(value: &Value) -> String {
     value.as_str().unwrap_or_default().to_owned()
 }
@@ -132,12 +94,11 @@ impl Program {
     /// Returns the fields of the pod's spec that have no effect on its process. Returns an empty
     /// list if the pod is invalid.
     pub fn ignored_fields(pod: &Value) -> Vec<FieldPath> {
-        let (mut rest, mut found) = (pod.clone(), Vec::new());
-        if Self::take_from(&mut rest).is_ok() {
-            let path = FieldPath::default().then("spec");
-            collect_unused(&pod["spec"], &rest["spec"], &path, &mut found);
+        let mut rest = pod.clone();
+        match Self::take_from(&mut rest) {
+            Ok(_) => unused_spec_fields(pod, &rest),
+            Err(_) => Vec::new(),
         }
-        found
     }
 
     fn take_from(pod: &mut Value) -> Result<Self, String> {
@@ -310,32 +271,9 @@ impl Program {
     }
 }
 
-/// Expands `$(NAME)` as Kubernetes does. `$$` becomes `$`, and references to undefined variables
-/// are left unchanged.
 fn expand(text: &str, env: &BTreeMap<OsString, OsString>) -> OsString {
-    let mut expanded = Vec::new();
-    let mut rest = text;
-    while let Some(at) = rest.find('$') {
-        expanded.extend(rest[..at].bytes());
-        rest = &rest[at..];
-        let variable = rest
-            .strip_prefix("$(")
-            .and_then(|rest| rest.split_once(')'));
-        if let Some(after) = rest.strip_prefix("$$") {
-            expanded.push(b'$');
-            rest = after;
-        } else if let Some((value, after)) =
-            variable.and_then(|(name, after)| Some((env.get(OsStr::new(name))?, after)))
-        {
-            expanded.extend(value.as_bytes());
-            rest = after;
-        } else {
-            expanded.push(b'$');
-            rest = &rest[1..];
-        }
-    }
-    expanded.extend(rest.bytes());
-    OsString::from_vec(expanded)
+    let lookup = |name: &str| env.get(OsStr::new(name)).map(|value| value.as_bytes());
+    OsString::from_vec(command::expand(text, lookup))
 }
 
 #[cfg(test)]

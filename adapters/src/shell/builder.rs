@@ -22,11 +22,11 @@ use super::{
 };
 use crate::{
     api::pod::OwnerReference,
-    port::Cluster,
-    template::{Template, Templates, names::is_dns_label},
+    port::{Cluster, Unsupported},
+    template::{Extras, Template, Templates, names::is_dns_label},
 };
 use evenkeel_core::{
-    Config, Controller, Group, Name, Span,
+    Config, Controller, ExecutorId, Group, Name, Span,
     config::{Fallback, GroupConfig},
     flight::Head,
     input::{DesiredChange, DesiredGroup, Shutdown},
@@ -35,6 +35,7 @@ use evenkeel_core::{
 use futures::FutureExt;
 use std::{
     collections::{BTreeMap, BTreeSet},
+    io,
     sync::{Arc, Mutex},
 };
 use tokio::sync::{mpsc, oneshot, watch};
@@ -112,12 +113,28 @@ pub enum StartError {
     /// The cluster client was created for a different fleet.
     #[error("the cluster client was created for fleet {0:?}; create it with this fleet's name")]
     OtherFleet(String),
-    /// The flight record cannot be written.
-    #[error("cannot write the flight record: {0}")]
-    Record(#[from] std::io::Error),
+    /// The flight record cannot be written. Because this enum cannot grow, the variant also carries
+    /// the error that [`unsupported`](Self::unsupported) returns.
+    #[error("{context}{0}", context = as_unsupported(.0).map_or("cannot write the flight record: ", |_| ""))]
+    Record(#[from] io::Error),
     /// [`FleetBuilder::start`] was called outside a tokio runtime.
     #[error("a fleet must be started within a tokio runtime")]
     NoRuntime,
+}
+
+impl StartError {
+    /// Returns the feature that the fleet needs and its cluster lacks, if that is the error.
+    #[must_use]
+    pub fn unsupported(&self) -> Option<&Unsupported> {
+        match self {
+            Self::Record(error) => as_unsupported(error),
+            _ => None,
+        }
+    }
+}
+
+fn as_unsupported(error: &io::Error) -> Option<&Unsupported> {
+    error.get_ref()?.downcast_ref()
 }
 
 impl FleetBuilder {
@@ -342,8 +359,8 @@ impl FleetBuilder {
     /// Starts the fleet's controller on this cluster.
     ///
     /// # Errors
-    /// Fails if a setting is invalid, the flight record cannot be written, or there is no tokio
-    /// runtime.
+    /// Fails if a setting is invalid or [not supported](StartError::unsupported) by the cluster, the
+    /// flight record cannot be written, or there is no tokio runtime.
     pub fn start(mut self, cluster: Arc<dyn Cluster>) -> Result<Running, StartError> {
         let requests = self.desired.requests_mut();
         let fleet = requests.fleet.clone();
@@ -361,6 +378,8 @@ impl FleetBuilder {
         if *fleet != *cluster.fleet() {
             return Err(StartError::OtherFleet(cluster.fleet().to_owned()));
         }
+        self.check_support(&*cluster)
+            .map_err(|error| io::Error::new(io::ErrorKind::Unsupported, error))?;
         let head = Head::new(config.clone(), fleet.clone());
         let recorder = Recorder::begin(self.recorder, self.record_buffer_bytes, head)?;
         let controller = Controller::new(config.clone(), fleet.clone());
@@ -476,24 +495,39 @@ impl FleetBuilder {
         Ok(Running::new(handle, Events(events), task))
     }
 
+    /// Returns the hash of each primary and fallback template, with its group.
+    fn used_templates(&self) -> impl Iterator<Item = (&Group, u64)> {
+        let primary = self.desired.groups.iter();
+        let primary = primary.map(|(group, desired_group)| (group, desired_group.template));
+        let groups = self.desired.requests.config.groups.iter();
+        primary.chain(groups.flat_map(|(group, group_config)| {
+            let fallbacks = group_config.fallbacks.iter();
+            fallbacks.map(move |fallback| (group, fallback.template))
+        }))
+    }
+
+    /// Lets the cluster check the fleet. A template function runs only if the cluster needs its pod.
+    fn check_support(&self, cluster: &dyn Cluster) -> Result<(), Unsupported> {
+        let requests = &self.desired.requests;
+        let mut pods = self.used_templates().filter_map(|(group, template)| {
+            let sample = requests.pod(
+                ExecutorId::new(1, 1),
+                &Extras::default(),
+                group,
+                template,
+                &[],
+            );
+            Some((group.clone(), sample.ok()?))
+        });
+        cluster.check_support(&requests.config, &mut pods)
+    }
+
     fn validate(&self) -> Result<(), StartError> {
-        let DesiredState {
-            groups: desired_groups,
-            requests,
-            ..
-        } = &self.desired;
+        let requests = &self.desired.requests;
         if !is_dns_label(&requests.fleet, 40) {
             return Err(StartError::Name(requests.fleet.to_string()));
         }
-        let primary = desired_groups
-            .iter()
-            .map(|(group, desired_group)| (group, desired_group.template));
-        let groups = requests.config.groups.iter();
-        let fallbacks = groups.flat_map(|(group, group_config)| {
-            let fallbacks = group_config.fallbacks.iter();
-            fallbacks.map(move |fallback| (group, fallback.template))
-        });
-        for (group, hash) in primary.chain(fallbacks) {
+        for (group, hash) in self.used_templates() {
             let template = requests.templates.get(hash);
             let missing_template = || StartError::NoTemplate(group.clone(), hash);
             requests.validate(group, template.ok_or_else(missing_template)?)?;

@@ -32,6 +32,8 @@ pub enum Diagnostic {
         operation: Operation,
         /// The latest error.
         failure: Failure,
+        /// The cluster's own description of the error, if it gave one.
+        message: Option<Name>,
     },
     /// A cluster operation that was failing has succeeded.
     #[non_exhaustive]
@@ -199,6 +201,9 @@ pub enum Operation {
     Lease,
     /// Reading the existing object after a create hit a name conflict (GROW-3).
     ReadConflict,
+    /// Starting or stopping an executor. Reported only if the cluster describes the error, as a
+    /// back end does.
+    Submit,
 }
 
 impl Operation {
@@ -209,6 +214,7 @@ impl Operation {
             Self::Watch => "watch",
             Self::Lease => "lease",
             Self::ReadConflict => "read_conflict",
+            Self::Submit => "submit",
         }
     }
 
@@ -219,6 +225,7 @@ impl Operation {
             Self::Watch => "watching the pods",
             Self::Lease => "keeping the lease",
             Self::ReadConflict => "reading the conflicting object",
+            Self::Submit => "starting or stopping an executor",
         }
     }
 }
@@ -260,9 +267,10 @@ pub(super) fn idle_reason(max_idle: Span) -> String {
 impl fmt::Display for Diagnostic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::OperationFailed { operation, failure } => {
-                let reason = match (operation, failure) {
-                    (Operation::Lease, Failure::Server(404)) => "the namespace does not exist".to_owned(),
+            Self::OperationFailed { operation, failure, message } => {
+                let reason = match (operation, failure, message) {
+                    (_, _, Some(message)) => message.to_string(),
+                    (Operation::Lease, Failure::Server(404), _) => "the namespace does not exist".to_owned(),
                     _ => messages::failure(failure),
                 };
                 write!(f, "{} failed: {reason}; retrying", operation.description())
@@ -478,7 +486,12 @@ mod tests {
         ];
         let cases = operations.into_iter().cycle().zip(failures);
         for (operation, failure) in cases.chain([(Operation::Lease, Failure::Server(404))]) {
-            let message = Diagnostic::OperationFailed { operation, failure }.to_string();
+            let message = Diagnostic::OperationFailed {
+                operation,
+                failure,
+                message: None,
+            }
+            .to_string();
             let message = message
                 .strip_suffix("; retrying")
                 .expect("message has the retry suffix");
@@ -499,7 +512,11 @@ mod tests {
         let (operation, failure) = (Operation::Lease, Failure::Forbidden);
         let lease = Some("keeping the lease");
         assert_eq!(
-            fields(Diagnostic::OperationFailed { operation, failure }),
+            fields(Diagnostic::OperationFailed {
+                operation,
+                failure,
+                message: None
+            }),
             (lease, false)
         );
         assert_eq!(

@@ -12,7 +12,8 @@ use crate::{
     api::{
         answer::{self, Write},
         decode, labels,
-        view::pod_view,
+        pod::Pod,
+        view::{ViewError, pod_view},
         waits::{self, PendingReason},
     },
     lock::lock,
@@ -22,9 +23,10 @@ use async_trait::async_trait;
 use evenkeel_core::{
     Name, Revision, Time,
     input::{self, Failure},
-    observed::{Error, Listing, Outcome, WatchEnd, WatchEvent},
+    observed::{Error, Listing, Outcome, PodView, WatchEnd, WatchEvent},
 };
 use futures::stream::{self, BoxStream, StreamExt as _};
+use jiff::Timestamp;
 use std::{collections::BTreeMap, pin::pin, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep_until};
 
@@ -36,14 +38,25 @@ const BOOKMARK_INTERVAL: Duration = Duration::from_secs(60);
 pub(crate) struct StoreClient {
     shared: Arc<SharedStore>,
     fleet: Name,
+    view: ToView,
 }
+
+/// A function like [`pod_view`].
+type ToView = fn(&Pod, &str, Timestamp) -> Result<PodView, ViewError>;
 
 impl StoreClient {
     pub fn new(shared: &Arc<SharedStore>, fleet: &str) -> Self {
         Self {
             shared: Arc::clone(shared),
             fleet: fleet.into(),
+            view: pod_view,
         }
+    }
+
+    /// Returns this client with another conversion of pods.
+    #[cfg(feature = "backend")]
+    pub fn with_view(self, view: ToView) -> Self {
+        Self { view, ..self }
     }
 
     /// Counts one request and runs it.
@@ -66,7 +79,7 @@ impl StoreClient {
         let revision = Revision::new(list.revision).ok_or(Failure::Undecodable)?;
         let mut listing = Listing::new(revision, Vec::new());
         for pod in list.items {
-            match pod_view(&pod, &self.fleet, now) {
+            match (self.view)(&pod, &self.fleet, now) {
                 Ok(view) => listing.pods.push(view),
                 Err(_) => listing.undecodable.push(pod.metadata.name.as_str().into()),
             }
@@ -100,7 +113,7 @@ impl StoreClient {
                 let Some(pod) = server.store.pods.get(name) else {
                     return Outcome::Exists(None);
                 };
-                match pod_view(pod, &self.fleet, server.timestamp()) {
+                match (self.view)(pod, &self.fleet, server.timestamp()) {
                     Ok(view) => Outcome::Exists(Some(Box::new(view))),
                     Err(_) => Outcome::Unclear(Failure::Undecodable.into()),
                 }
@@ -296,17 +309,20 @@ impl OpenWatch {
             let (event, now) =
                 shared.transact(|server| (server.store.next_event(self.id), server.timestamp()));
             if let Some(event) = event {
-                let event =
-                    results::watch_event(event, |pod| pod_view(pod, &self.client.fleet, now));
+                let event = results::watch_event(event, |pod| {
+                    (self.client.view)(pod, &self.client.fleet, now)
+                });
                 self.has_ended = matches!(event, WatchEvent::Ended(_));
                 return Some((event, self));
             }
+            // A fixed order keeps simulations reproducible.
             tokio::select! {
-                () = changed => {}
+                biased;
                 () = sleep_until(self.next_bookmark) => {
                     shared.transact(|server| server.store.send_bookmark(self.id));
                     self.next_bookmark = Instant::now() + BOOKMARK_INTERVAL;
                 }
+                () = changed => {}
             }
         }
     }

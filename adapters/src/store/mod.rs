@@ -2,12 +2,13 @@
 //! preconditions, graceful deletion, lists and watches.
 //!
 //! The store simulates nothing: it has no nodes, controllers, faults, randomness or timers. The
-//! process cluster keeps its pods here, so a change to this module changes production. The fake
-//! cluster adds the simulation on top, and behavior that only tests need belongs there.
+//! process cluster and back ends keep their pods here, so a change to this module changes
+//! production. The fake cluster adds the simulation on top, and behavior that only tests need
+//! belongs there.
 
 pub(crate) mod checks;
 pub(crate) mod claims;
-#[cfg(feature = "process")]
+#[cfg(any(feature = "backend", feature = "process"))]
 mod client;
 pub(crate) mod clock;
 mod fields;
@@ -19,21 +20,21 @@ mod requests;
 pub(crate) mod resize;
 pub(crate) mod results;
 mod selector;
-#[cfg(feature = "process")]
+#[cfg(any(feature = "backend", feature = "process"))]
 mod shared;
 mod state;
 mod versioned_store;
 mod watch;
 mod watches;
 
-#[cfg(feature = "process")]
+#[cfg(any(feature = "backend", feature = "process"))]
 pub(crate) use client::StoreClient;
 pub use kinds::{Kind, Verb};
 pub use requests::{
     Answer, ClaimList, DeleteOptions, ListOptions, ListRefused, Patch, PodList, Resize,
 };
 pub(crate) use selector::Selector;
-#[cfg(feature = "process")]
+#[cfg(any(feature = "backend", feature = "process"))]
 pub(crate) use shared::{NAMESPACE, SharedStore};
 pub(crate) use state::Store;
 pub use watch::{Event, WatchId};

@@ -74,6 +74,7 @@ impl Transaction<'_> {
     }
 
     /// Assigns a pod to `node`.
+    #[cfg(feature = "process")]
     pub fn bind_pod(&mut self, name: &str, node: &str) -> Answer<Arc<Pod>> {
         let pod = self.store.bound_pod(name, node)?;
         Ok(self.put_pod(pod))

@@ -12,7 +12,7 @@ pub(crate) fn fields_of(kind: &str) -> Option<&'static str> {
 }
 
 /// Returns the type information that follows the field `key` in `fields`.
-#[cfg(any(feature = "fake", feature = "file"))]
+#[cfg(any(feature = "backend", feature = "fake", feature = "file"))]
 pub(crate) fn field<'a>(fields: &'a str, key: &str) -> Option<&'a str> {
     field_with_versions(fields, key).map(|(field, _)| field)
 }

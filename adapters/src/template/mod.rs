@@ -25,9 +25,16 @@
 mod avoid;
 mod check;
 mod claim;
+#[cfg(any(feature = "backend", feature = "process"))]
+pub(crate) mod command;
 mod extras;
 mod grant;
-#[cfg(any(feature = "fake", feature = "file", feature = "kube"))]
+#[cfg(any(
+    feature = "backend",
+    feature = "fake",
+    feature = "file",
+    feature = "kube"
+))]
 pub(crate) mod known;
 mod manifest;
 mod many;
@@ -205,7 +212,7 @@ pub(crate) fn main_container_of(pod: &Value) -> &Value {
 }
 
 /// Formats a JSON value as text, without quotes around a string.
-fn to_plain_string(value: &Value) -> String {
+pub(crate) fn to_plain_string(value: &Value) -> String {
     value
         .as_str()
         .map_or_else(|| value.to_string(), str::to_owned)
@@ -229,7 +236,7 @@ pub(crate) fn modify_manifest(manifest: String, change: impl FnOnce(&mut Value))
 
 /// Computes the 64-bit FNV-1a hash. Unlike the standard library's hasher, its definition never
 /// changes.
-fn fnv1a(bytes: &[u8]) -> u64 {
+pub(crate) fn fnv1a(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3)
     })

@@ -1,8 +1,10 @@
-//! Test material that runs both with and without a real cluster: the conformance cases that every
-//! cluster adapter must pass, and pod traces recorded from a real kubelet.
+//! Test material that runs both with and without a real cluster: the cases for
+//! [back ends](backend) and for [cluster adapters](conformance), and pod traces recorded from a
+//! real kubelet.
 //!
 //! These are test utilities, so they panic on failure, with enough context to diagnose it.
 
+pub mod backend;
 pub mod conformance;
 pub mod traces;
 

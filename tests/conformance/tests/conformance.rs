@@ -1,7 +1,10 @@
-//! Runs the conformance cases on the fake and process adapters, in virtual time: `cargo test -p
-//! evenkeel-conformance --test conformance`.
+//! Runs the conformance cases on the fake, on processes and on a back end in memory, and tests the
+//! wrapper for back ends. All use virtual time: `cargo test -p evenkeel-conformance --test
+//! conformance`.
 
-use evenkeel_conformance::conformance::{CASES, Case, FakeStage};
+mod backend;
+
+use evenkeel_conformance::conformance::{CASES, Capability, Case, FakeStage};
 use libtest_mimic::{Arguments, Failed, Trial};
 use std::sync::Arc;
 
@@ -22,7 +25,27 @@ fn main() {
         };
         Trial::test(format!("process::{}", case.name), run)
     });
-    libtest_mimic::run(&arguments, fake.chain(process).collect()).exit();
+    let mut trials: Vec<Trial> = fake.chain(process).collect();
+    trials.push(Trial::test(
+        "cases_have_capabilities",
+        cases_have_capabilities,
+    ));
+    trials.extend(backend::trials());
+    libtest_mimic::run(&arguments, trials).exit();
+}
+
+fn cases_have_capabilities() -> Result<(), Failed> {
+    for case in CASES {
+        let expected = match case.name.split("::").next() {
+            Some("claims") => Some(Capability::Claims),
+            Some("resizing") => Some(Capability::Resize),
+            Some("marking") => Some(Capability::KeepFinished),
+            Some("leases" | "recovering") => None,
+            _ => continue,
+        };
+        assert_eq!(case.requires(), expected, "{}", case.name);
+    }
+    Ok(())
 }
 
 /// Returns whether the case needs an outage or a Node object. The process adapter's store has
@@ -37,10 +60,13 @@ fn needs_simulation(case: &Case) -> bool {
 }
 
 fn run_case(case: &Case, stage: FakeStage) -> Result<(), Failed> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_time()
-        .start_paused(true)
-        .build()?;
-    runtime.block_on(async { (case.run)(Arc::new(stage)).await });
+    block_on(async { (case.run)(Arc::new(stage)).await });
     Ok(())
+}
+
+/// Runs `test` in virtual time.
+fn block_on<T>(test: impl Future<Output = T>) -> T {
+    let mut runtime = tokio::runtime::Builder::new_current_thread();
+    let runtime = runtime.enable_time().start_paused(true).build();
+    runtime.expect("a runtime").block_on(test)
 }

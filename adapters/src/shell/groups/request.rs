@@ -145,7 +145,7 @@ impl RequestMaker {
         Some(restricted.build(action, &self.config, extras))
     }
 
-    fn pod(
+    pub(in crate::shell) fn pod(
         &self,
         executor: ExecutorId,
         extras: &Extras,

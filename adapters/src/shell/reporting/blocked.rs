@@ -41,7 +41,8 @@ pub(in crate::shell) struct BlockTracker {
     backoffs: BTreeMap<Group, Backoff>,
     /// The cause of each group's most recent failure.
     last_failures: BTreeMap<Group, String>,
-    failing: BTreeMap<Operation, Failure>,
+    /// The error and the message of each failing operation.
+    failing: BTreeMap<Operation, (Failure, String)>,
 }
 
 impl BlockTracker {
@@ -93,8 +94,11 @@ impl BlockTracker {
     /// Records that an operation has started to fail, or has recovered.
     pub fn on_diagnostic(&mut self, diagnostic: &Diagnostic) {
         match diagnostic {
-            Diagnostic::OperationFailed { operation, failure } => {
-                self.failing.insert(*operation, failure.clone());
+            Diagnostic::OperationFailed {
+                operation, failure, ..
+            } => {
+                self.failing
+                    .insert(*operation, (failure.clone(), diagnostic.to_string()));
             }
             Diagnostic::OperationRecovered { operation } => {
                 self.failing.remove(operation);
@@ -111,20 +115,21 @@ impl BlockTracker {
 
     /// Returns the operations that are currently failing.
     pub fn failing_operations(&self) -> Vec<FailingOperation> {
-        let view = |(operation, failure): (&Operation, &Failure)| FailingOperation {
-            operation: operation.name().to_owned(),
-            error: error_name(failure),
-            message: describe(*operation, failure),
-        };
+        let view =
+            |(operation, (failure, message)): (&Operation, &(Failure, String))| FailingOperation {
+                operation: operation.name().to_owned(),
+                error: error_name(failure),
+                message: message.clone(),
+            };
         self.failing.iter().map(view).collect()
     }
 
     /// Returns the errors that keep the controller from acting, each with the category that it
     /// explains.
     pub fn prerequisite_errors(&self) -> impl Iterator<Item = (Unmet, String)> {
-        PREREQUISITES.into_iter().filter_map(|(operation, unmet)| {
-            Some((unmet, describe(operation, self.failing.get(&operation)?)))
-        })
+        PREREQUISITES
+            .into_iter()
+            .filter_map(|(operation, unmet)| Some((unmet, self.failing.get(&operation)?.1.clone())))
     }
 
     /// Returns why no executor of the group can start, or `None` if it is not blocked.
@@ -151,11 +156,11 @@ impl BlockTracker {
     }
 
     fn by_prerequisite(&self, view: &GroupView) -> Option<Blocked> {
-        let (operation, failure) = PREREQUISITES
+        let (operation, (failure, message)) = PREREQUISITES
             .into_iter()
             .filter(|(_, unmet)| view.unmet.contains_key(unmet))
             .find_map(|(operation, _)| Some((operation, self.failing.get(&operation)?)))?;
-        let message = describe(operation, failure);
+        let message = message.clone();
         Some(match (operation, failure) {
             (Operation::List | Operation::Watch, Failure::Forbidden) => {
                 let remedy = "The driver's Role must allow list and watch on pods";
@@ -218,9 +223,4 @@ fn with_detail(summary: &str, detail: Option<&str>) -> String {
         Some(detail) => format!("{summary}: {detail}"),
         None => summary.to_owned(),
     }
-}
-
-fn describe(operation: Operation, failure: &Failure) -> String {
-    let failure = failure.clone();
-    Diagnostic::OperationFailed { operation, failure }.to_string()
 }

@@ -9,7 +9,7 @@ use crate::{
 use evenkeel_core::{
     Controller, ExecutorId, Group, Name,
     input::{Failure, LeaseResult},
-    observed::{Input, Outcome, WatchEnd, WatchEvent},
+    observed::{Error, Input, Outcome, Refusal, WatchEnd, WatchEvent},
 };
 use std::collections::BTreeMap;
 
@@ -62,19 +62,16 @@ impl DiagnosticTracker {
     /// differently, or has recovered.
     pub fn on_input(&mut self, input: &Input) -> Option<Diagnostic> {
         match input {
-            Input::Listed { outcome, .. } => self.update(
-                Operation::List,
-                outcome.as_ref().err().map(|error| &error.failure),
-            ),
+            Input::Listed { outcome, .. } => self.update(Operation::List, outcome.as_ref().err()),
             Input::Watched { event, .. } => match event {
                 WatchEvent::Ended(WatchEnd::Failed(error)) => {
-                    self.update(Operation::Watch, Some(&error.failure))
+                    self.update(Operation::Watch, Some(error))
                 }
                 WatchEvent::Ended(WatchEnd::Closed | WatchEnd::Expired) => None,
                 _ => self.update(Operation::Watch, None),
             },
             Input::Lease(LeaseResult::Failed(failure)) => {
-                self.update(Operation::Lease, Some(failure))
+                self.update(Operation::Lease, Some(&failure.clone().into()))
             }
             Input::Lease(result) => {
                 if *result != LeaseResult::HeldByOther {
@@ -82,13 +79,20 @@ impl DiagnosticTracker {
                 }
                 self.update(Operation::Lease, None)
             }
-            // Of the permissions that an action needs, only this read is not already reported as a
-            // finding for the action's verb.
             Input::Answered { outcome, .. } => match outcome {
+                // Of the permissions that an action needs, only this read is not already reported
+                // as a finding for the action's verb.
                 Outcome::Unclear(error) if error.failure == Failure::Forbidden => {
-                    self.update(Operation::ReadConflict, Some(&Failure::Forbidden))
+                    self.update(Operation::ReadConflict, Some(error))
                 }
-                Outcome::Exists(_) => self.update(Operation::ReadConflict, None),
+                Outcome::Unclear(error) | Outcome::Refused(Refusal::NotSent(error))
+                    if error.message.is_some() =>
+                {
+                    self.update(Operation::Submit, Some(error))
+                }
+                Outcome::Exists(_) => (self.update(Operation::ReadConflict, None))
+                    .or_else(|| self.update(Operation::Submit, None)),
+                Outcome::Done { .. } | Outcome::Absent => self.update(Operation::Submit, None),
                 _ => None,
             },
             _ => None,
@@ -109,14 +113,19 @@ impl DiagnosticTracker {
         Some(Diagnostic::StandingBy { holder })
     }
 
-    fn update(&mut self, operation: Operation, failure: Option<&Failure>) -> Option<Diagnostic> {
-        if self.failing.get(&operation) == failure {
+    fn update(&mut self, operation: Operation, error: Option<&Error>) -> Option<Diagnostic> {
+        // Messages are not compared, because they may differ on every attempt.
+        if self.failing.get(&operation) == error.map(|error| &error.failure) {
             return None;
         }
-        Some(match failure.cloned() {
-            Some(failure) => {
-                self.failing.insert(operation, failure.clone());
-                Diagnostic::OperationFailed { operation, failure }
+        Some(match error {
+            Some(error) => {
+                self.failing.insert(operation, error.failure.clone());
+                Diagnostic::OperationFailed {
+                    operation,
+                    failure: error.failure.clone(),
+                    message: error.message.clone(),
+                }
             }
             None => {
                 self.failing.remove(&operation);
@@ -137,7 +146,11 @@ mod tests {
         let operation = Operation::Lease;
         for failure in [Failure::Forbidden, Failure::TimedOut] {
             let input = Input::Lease(LeaseResult::Failed(failure.clone()));
-            let failed = Diagnostic::OperationFailed { operation, failure };
+            let failed = Diagnostic::OperationFailed {
+                operation,
+                failure,
+                message: None,
+            };
             assert_eq!(tracker.on_input(&input), Some(failed));
             assert_eq!(tracker.on_input(&input), None);
         }

@@ -1,4 +1,4 @@
-//! Stores the fleet's Lease in a local file, for drivers that may not use the Lease API (LIVE-1).
+//! Stores the fleet's Lease in a local file, for drivers that cannot use the Lease API (LIVE-1).
 //!
 //! The file behaves like the API object: each write is a compare-and-swap. A writer locks
 //! `<file>.lock` and replaces the file by renaming. If the disk is full, it overwrites the file
@@ -31,7 +31,7 @@ const TOO_LARGE: LeaseError = LeaseError::Failed(Failure::Server(413));
 
 /// The file that holds one fleet's Lease.
 #[derive(Clone, Debug)]
-pub(super) struct LeaseFile {
+pub(crate) struct LeaseFile {
     path: PathBuf,
     /// `<namespace>/<fleet>`. A file that names another fleet is never used.
     fleet: String,
@@ -51,7 +51,7 @@ struct Stored {
 type Response = Result<Option<Lease>, LeaseError>;
 
 impl LeaseFile {
-    pub(super) fn new(path: PathBuf, namespace: &str, fleet: &str) -> Self {
+    pub(crate) fn new(path: PathBuf, namespace: &str, fleet: &str) -> Self {
         let fleet = format!("{namespace}/{fleet}");
         Self {
             path,
@@ -61,12 +61,12 @@ impl LeaseFile {
     }
 
     /// Checks that the file is absent or holds this fleet's Lease, and that it can be written.
-    pub(super) fn check(&self) -> io::Result<()> {
+    pub(crate) fn check(&self) -> io::Result<()> {
         self.open_lock_file()?;
         self.read().map(drop)
     }
 
-    pub(super) async fn execute(&self, request: LeaseRequest) -> Response {
+    pub(crate) async fn execute(&self, request: LeaseRequest) -> Response {
         let file = self.clone();
         let result = tokio::task::spawn_blocking(move || file.apply(request)).await;
         let result = result.unwrap_or_else(|error| Err(io::Error::other(error)));

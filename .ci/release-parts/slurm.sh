@@ -1,0 +1,9 @@
+#!/usr/bin/env bash
+# examples/slurm on Debian's Slurm: the conformance suite, then failures, adoption and shutdown. Needs root. Takes about 3 minutes.
+source .ci/lib/common.sh
+
+install_packages_without_services slurmctld slurmd sbatch=slurm-client ip=iproute2
+tests=(cargo test --locked --workspace --test slurm)
+# Slurm's network has no route to a registry, so build first.
+"${tests[@]}" --no-run
+examples/slurm/tests/with-slurm.sh "${tests[@]}" --offline -- --test-threads 1 --nocapture

@@ -1,0 +1,171 @@
+//! Runs executors on any system that can start, stop and list jobs, such as a batch scheduler.
+//!
+//! Implement [`Backend`], and wrap it in a [`BackendCluster`]. The wrapper polls the back end, and
+//! provides everything else that a [`Cluster`](crate::port::Cluster) needs. `docs/backend.md` is the
+//! guide, and `examples/slurm` a complete back end.
+//!
+//! ```
+//! use evenkeel::backend::{Backend, BackendCluster, End, Error, Job, JobState, Launch};
+//! use evenkeel::backend::{JobTemplate, Options, async_trait};
+//! use evenkeel::{Event, Fleet, core::{input::Shutdown, output::Notice}};
+//! use std::sync::{Arc, Mutex};
+//!
+//! /// A back end whose jobs exist only in memory, and run at once.
+//! #[derive(Default)]
+//! struct Toy(Mutex<Vec<Job>>);
+//!
+//! #[async_trait]
+//! impl Backend for Toy {
+//!     async fn start(&self, launch: &Launch) -> Result<String, Error> {
+//!         let mut jobs = self.0.lock().unwrap();
+//!         let id = jobs.len().to_string();
+//!         jobs.push(Job::new(&id, &launch.tag, JobState::Running));
+//!         Ok(id)
+//!     }
+//!
+//!     async fn stop(&self, id: &str) -> Result<(), Error> {
+//!         for job in self.0.lock().unwrap().iter_mut().filter(|job| job.id == id) {
+//!             job.state = JobState::Ended(End::Canceled(None));
+//!         }
+//!         Ok(())
+//!     }
+//!
+//!     async fn list(&self) -> Result<Vec<Job>, Error> {
+//!         Ok(self.0.lock().unwrap().clone())
+//!     }
+//! }
+//!
+//! # #[tokio::main(flavor = "current_thread", start_paused = true)]
+//! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! # let state_dir = tempfile::tempdir()?;
+//! let cluster = BackendCluster::open(Toy::default(), "demo", &state_dir, Options::default())?;
+//! let mut fleet = Fleet::builder("demo")
+//!     .group("workers", 1, JobTemplate::new(["worker", "--verbose"]).build()?)
+//!     .start(Arc::new(cluster))?;
+//! while !matches!(fleet.events.recv().await, Some(Event::Notice(Notice::Started { .. }))) {}
+//! fleet.handle.shutdown(Shutdown::Delete)?;
+//! fleet.finished().await?;
+//! # Ok(())
+//! # }
+//! ```
+
+mod cluster;
+mod error;
+mod job;
+mod launch;
+mod options;
+mod pods;
+mod poller;
+mod requests;
+mod shared;
+mod storage;
+mod support;
+mod tag;
+mod template;
+mod tracker;
+
+/// The attribute that an implementation of [`Backend`] needs.
+pub use async_trait::async_trait;
+pub use cluster::BackendCluster;
+pub use error::{Error, ErrorKind};
+pub use job::{End, Job, JobState};
+pub use launch::Launch;
+pub use options::Options;
+#[doc(hidden)]
+pub use storage::MemoryStorage;
+pub use template::JobTemplate;
+
+use std::sync::Arc;
+
+/// A system that runs jobs. Each executor is one job.
+///
+/// Don't retry or cache: the wrapper does both. The methods are called concurrently, and a call is
+/// dropped when it times out.
+#[async_trait]
+pub trait Backend: Send + Sync + 'static {
+    /// Submits one job, and returns its id without waiting for it to run. The id is any non-empty
+    /// text that no other listed job has.
+    ///
+    /// Store [`Launch::tag`] with the job in the same step, so that no job exists without its tag.
+    /// Turn off automatic restarts.
+    ///
+    /// # Errors
+    /// Return [`Error::unclear`] unless it is certain that no job was created.
+    async fn start(&self, launch: &Launch) -> Result<String, Error>;
+
+    /// Asks the job to end, without waiting for it. The back end must kill a job that does not end
+    /// by itself. Succeeds if the job is already stopping, has ended, or is unknown.
+    ///
+    /// # Errors
+    /// The request may not have reached the back end. It is repeated.
+    async fn stop(&self, id: &str) -> Result<(), Error>;
+
+    /// Returns all jobs that have not ended, and those that have ended and are still known. This
+    /// includes the jobs of earlier drivers. The wrapper ignores jobs whose tag is not its fleet's.
+    ///
+    /// # Errors
+    /// The list may be incomplete. Never return a partial or empty list instead, because a missing
+    /// job counts as ended.
+    async fn list(&self) -> Result<Vec<Job>, Error>;
+
+    /// Returns the optional features that this back end implements. A fleet whose templates need
+    /// another one is refused at startup.
+    fn features(&self) -> &[Feature] {
+        &[]
+    }
+
+    /// Like [`stop`](Self::stop), but has no effect unless the job is [queued](JobState::Queued).
+    /// The test and the stop must be atomic. Called only with [`Feature::StopIfQueued`].
+    ///
+    /// # Errors
+    /// The request may not have reached the back end. A job that is not queued is not an error.
+    async fn stop_if_queued(&self, _id: &str) -> Result<(), Error> {
+        Err(Error::invalid("stop_if_queued is not implemented"))
+    }
+}
+
+/// An optional feature of a [`Backend`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Feature {
+    /// `start` applies [`Launch::image`].
+    Image,
+    /// `start` applies [`Launch::cpu_millis`].
+    Cpu,
+    /// `start` applies [`Launch::memory_bytes`].
+    Memory,
+    /// `start` applies [`Launch::time_limit`].
+    TimeLimit,
+    /// `start` applies [`Launch::working_dir`].
+    WorkingDir,
+    /// `start` applies [`Launch::options`].
+    Options,
+    /// `start` applies [`Launch::avoid_nodes`]. No fleet requires this.
+    AvoidNodes,
+    /// [`Backend::stop_if_queued`] is implemented. Without it, a scale-down can stop a job that has
+    /// only just started. No fleet requires this.
+    StopIfQueued,
+}
+
+#[async_trait]
+impl<B: Backend + ?Sized> Backend for Arc<B> {
+    async fn start(&self, launch: &Launch) -> Result<String, Error> {
+        B::start(self, launch).await
+    }
+
+    async fn stop(&self, id: &str) -> Result<(), Error> {
+        B::stop(self, id).await
+    }
+
+    async fn list(&self) -> Result<Vec<Job>, Error> {
+        B::list(self).await
+    }
+
+    fn features(&self) -> &[Feature] {
+        B::features(self)
+    }
+
+    async fn stop_if_queued(&self, id: &str) -> Result<(), Error> {
+        B::stop_if_queued(self, id).await
+    }
+}

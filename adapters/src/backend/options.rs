@@ -1,0 +1,69 @@
+//! The timing of a [`BackendCluster`](super::BackendCluster).
+
+use std::time::Duration;
+
+/// How often a back end is called, and how long it may take. Start from `Default`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Options {
+    /// The time between two lists. A job's start or end is noticed this late. Defaults to 10 s.
+    pub poll_interval: Duration,
+    /// The shortest time between two lists, which applies when a request needs a fresh one.
+    /// Defaults to 1 s.
+    pub min_poll_interval: Duration,
+    /// How long a new job may be missing from lists, if the back end is eventually consistent.
+    /// Defaults to 0.
+    pub list_lag: Duration,
+    /// How long a stopped job may take to end. After this time, the stop is repeated. Defaults to
+    /// 30 s.
+    pub stop_grace: Duration,
+    /// The time after which a call of the back end is dropped. The fleet's `request_timeout` also
+    /// limits each start. Defaults to 30 s.
+    pub call_timeout: Duration,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            poll_interval: Duration::from_secs(10),
+            min_poll_interval: Duration::from_secs(1),
+            list_lag: Duration::ZERO,
+            stop_grace: Duration::from_secs(30),
+            call_timeout: Duration::from_secs(30),
+        }
+    }
+}
+
+impl Options {
+    /// Returns these options with another [`poll_interval`](Self::poll_interval). Lowers
+    /// `min_poll_interval` if it is longer.
+    #[must_use]
+    pub fn with_poll_interval(mut self, interval: Duration) -> Self {
+        self.poll_interval = interval;
+        self.min_poll_interval = self.min_poll_interval.min(interval);
+        self
+    }
+
+    /// Checks that each duration is in a usable range.
+    pub(super) fn validate(&self) -> Result<(), String> {
+        const DAY: Duration = Duration::from_secs(86_400);
+        const MILLISECOND: Duration = Duration::from_millis(1);
+        for (name, value, range) in [
+            ("poll_interval", self.poll_interval, MILLISECOND..=DAY),
+            (
+                "min_poll_interval",
+                self.min_poll_interval,
+                Duration::ZERO..=self.poll_interval,
+            ),
+            ("list_lag", self.list_lag, Duration::ZERO..=DAY),
+            ("stop_grace", self.stop_grace, Duration::ZERO..=DAY),
+            ("call_timeout", self.call_timeout, MILLISECOND..=DAY),
+        ] {
+            if !range.contains(&value) {
+                let (min, max) = range.into_inner();
+                return Err(format!("{name} must be between {min:?} and {max:?}"));
+            }
+        }
+        Ok(())
+    }
+}
