@@ -11,8 +11,11 @@
 //!   [`search`] generates test cases from seeds, checks the [`invariants`] in each run, and shrinks
 //!   the test cases that violate one.
 //! - [`pages`] renders test case runs as HTML reports.
+//! - `backend`, with the feature of that name, simulates a fleet on a batch scheduler.
 //! - [`check`] runs hand-written scenario files, which assert each action of the controller.
 
+#[cfg(feature = "backend")]
+pub mod backend;
 pub mod check;
 pub mod coverage;
 pub mod engine;

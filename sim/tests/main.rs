@@ -1,5 +1,7 @@
 //! The crate's integration tests, combined into one binary to avoid linking each separately.
 
+#[cfg(feature = "backend")]
+mod backend;
 mod canon;
 mod command;
 mod config_coverage;

@@ -204,6 +204,15 @@ impl Checker {
         self.ground_truth.injected.record(uid, since, injected);
     }
 
+    /// Records that a back end has forgotten how the executor's job ended, so a controller that has
+    /// not seen the end may report it as a failure.
+    #[cfg(feature = "backend")]
+    pub(crate) fn mark_end_unknown(&mut self, executor: ExecutorId) {
+        if let Some((_, end)) = self.ground_truth.ends.get_mut(&executor) {
+            *end = ground_truth::End::Refused;
+        }
+    }
+
     /// Returns whether `input` carries older data than this process has already received.
     #[must_use]
     pub fn is_stale(&self, process: u32, input: &Input) -> bool {

@@ -1,0 +1,132 @@
+//! Applies the events of a plan, and heals all faults.
+
+use super::Simulation;
+use crate::{
+    backend::{
+        plan::Event,
+        scheduler::{ActualJob, Faults, Scheduler, Step},
+    },
+    invariants::Fact,
+};
+use evenkeel::{
+    backend::JobState,
+    core::{
+        Group, Time,
+        input::{DesiredChange, DesiredGroup, KillReason},
+        plan::Unmet,
+    },
+};
+
+/// Returns the index of one of the jobs that match `filter`, if there is any.
+fn pick(scheduler: &Scheduler, number: usize, filter: fn(&ActualJob) -> bool) -> Option<usize> {
+    let indexes = (0..scheduler.jobs.len()).filter(|index| filter(&scheduler.jobs[*index]));
+    let indexes = Vec::from_iter(indexes);
+    indexes.get(number.checked_rem(indexes.len())?).copied()
+}
+
+fn is_wanted(job: &ActualJob) -> bool {
+    job.is_live() && !job.is_stopping
+}
+
+impl Simulation {
+    pub(super) fn inject(&mut self, event: &Event) {
+        self.log(|| format!("! {event:?}"));
+        let (now, scheduler) = (self.now(), self.scheduler.clone());
+        match event {
+            Event::Target(group, target) => self.change_group(group, |spec| spec.target = *target),
+            Event::NewTemplate(group) => {
+                let template = self.add_template(group);
+                self.change_group(group, |spec| spec.template = template);
+            }
+            Event::Kill(number) => {
+                let index = pick(&scheduler.lock(), *number, is_wanted);
+                let executor = index.map(|index| scheduler.lock().jobs[index].executor);
+                self.change_desired(DesiredChange {
+                    kill: executor
+                        .map(|id| (id, KillReason::Asked))
+                        .into_iter()
+                        .collect(),
+                    ..DesiredChange::default()
+                });
+            }
+            Event::End(number, end) => {
+                let mut scheduler = scheduler.lock();
+                let is_running = |job: &ActualJob| job.state == Some(JobState::Running);
+                if let Some(index) = pick(&scheduler, *number, is_running) {
+                    scheduler.apply(index, Step::End(*end));
+                }
+            }
+            Event::Cancel(number) => {
+                let mut scheduler = scheduler.lock();
+                if let Some(index) = pick(&scheduler, *number, is_wanted) {
+                    scheduler.jobs[index].is_canceled_by_other = true;
+                    scheduler.apply(index, Step::Stop);
+                }
+            }
+            Event::CallFaults(percent, faults, lasts) => {
+                scheduler.lock().faults.calls = Some((*percent, faults.clone(), now.after(*lasts)));
+            }
+            Event::Outage(lasts) => scheduler.lock().faults.outage = now.after(*lasts),
+            Event::StopsFail(lasts) => scheduler.lock().faults.stops_fail = now.after(*lasts),
+            Event::QueueHeld(lasts) => scheduler.lock().faults.queue_held = now.after(*lasts),
+            Event::ShortLives(code, lifetime, lasts) => {
+                scheduler.lock().faults.short_lives = Some((*code, *lifetime, now.after(*lasts)));
+            }
+            Event::Crash => {
+                scheduler.lock().count("crash");
+                self.kill_driver(self.drivers.len() - 1);
+                self.start_driver();
+            }
+            Event::Takeover(lasts) => {
+                scheduler.lock().count("takeover");
+                self.cut_off_lease(now.after(*lasts));
+                self.host_count += 1;
+                self.start_driver();
+            }
+            Event::LeaseOutage(lasts) => self.cut_off_lease(now.after(*lasts)),
+            Event::Shutdown(mode) => self.shut_down(*mode),
+        }
+    }
+
+    fn change_group(&mut self, group: &Group, change: impl FnOnce(&mut DesiredGroup)) {
+        let mut spec = self.groups[group].clone();
+        change(&mut spec);
+        self.change_desired(DesiredChange {
+            groups: [(group.clone(), spec)].into(),
+            ..DesiredChange::default()
+        });
+    }
+
+    fn cut_off_lease(&mut self, until: Time) {
+        if let Some(driver) = self.drivers.last_mut() {
+            driver.lease_outage_until = until;
+        }
+    }
+
+    /// Ends all faults, and leaves only the newest driver.
+    pub(super) fn heal(&mut self) {
+        self.observe(&Fact::Healed);
+        self.scheduler.lock().faults = Faults::default();
+        while self.drivers.len() > 1 {
+            self.kill_driver(0);
+        }
+        self.cut_off_lease(Time(0));
+        self.resume();
+        let status = self.drivers[0].controller.status().clone();
+        self.call_engine(|engine, ctx| {
+            engine.calm(ctx);
+            engine.status(&status, ctx);
+        });
+    }
+
+    /// Resumes the fleet if it has halted.
+    pub(super) fn resume(&mut self) {
+        let mut groups = self.drivers[0].controller.status().groups.values();
+        if groups.any(|group| group.unmet.contains_key(&Unmet::Halted)) {
+            self.change_desired(DesiredChange {
+                resume_after_halt: true,
+                ..DesiredChange::default()
+            });
+        }
+    }
+}
