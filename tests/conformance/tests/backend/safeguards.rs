@@ -273,6 +273,26 @@ trials! {
         }
     }
 
+    async fn new_driver_keeps_the_duplicate_that_was_not_deleted() {
+        let mut rig = Rig::with_job().await;
+        rig.scheduler.state().on_stop = OnStop::Fail;
+        rig.add_duplicate();
+        rig.pods().await;
+        rig.reopen();
+        let pod = rig.pod().await;
+        assert_eq!((pod.uid, pod.deleting), ("0".into(), None));
+    }
+
+    async fn deleted_job_that_appears_late_is_terminating_from_the_start() {
+        let mut rig = Rig::with_job().await;
+        rig.scheduler.state().on_stop = OnStop::Fail;
+        rig.delete(None).await;
+        rig.reopen();
+        let mut watch = rig.cluster.watch_pods(Revision::new(1).unwrap()).await.unwrap();
+        let event = watch.next().await.unwrap();
+        assert!(matches!(&event, WatchEvent::Seen(pod) if pod.deleting.is_some()), "{event:?}");
+    }
+
     async fn deleted_job_stays_hidden_from_every_driver() {
         let mut rig = Rig::with_job().await;
         rig.scheduler.state().end(0, End::Exited(3));
@@ -335,9 +355,11 @@ trials! {
 
     async fn forgotten_job_has_failed() {
         let rig = Rig::with_job().await;
+        rig.scheduler.state().records[0].job.run_time = Some(secs(1));
+        assert!(rig.pod().await.node.is_some(), "the core needs a node for a pod that runs");
         rig.scheduler.state().records[0].is_forgotten = true;
         let pod = rig.pod().await;
-        assert_eq!((pod.phase, pod.main), (Phase::Failed, None));
+        assert_eq!((pod.phase, pod.main, pod.run_time), (Phase::Failed, None, None));
     }
 
     async fn state_never_moves_backward() {
