@@ -14,7 +14,7 @@ cargo check --locked --target "$macos" --package evenkeel-cli --all-targets
 
 # `process` enables tokio's multi-threaded runtime. Enabling it in both checks lets them share their dependencies.
 library=(cargo check --locked --target "$windows" --package evenkeel --features tokio/rt-multi-thread
-  --features "fake,file,http,kubernetes,operator,page")
+  --features "backend,fake,file,http,kubernetes,operator,page")
 "${library[@]}"
 
 # With `process`, the build must fail with the explanation and no other error.

@@ -188,7 +188,7 @@ pub(super) fn check_polling(plan: &Plan, scheduler: &Scheduler) -> Result {
 }
 
 /// Checks the jobs after `driver` has finished a shutdown whose last list was requested at `swept`.
-/// A job that the driver never heard of, and that appeared later, cannot be found.
+/// The driver cannot find a job that appeared later, unless it has received that job's id.
 pub(super) fn check_shutdown(scheduler: &Scheduler, driver: u32, swept: Time) -> Result {
     let is_known = |job: &ActualJob| job.listed_from < swept || job.acknowledged_to == Some(driver);
     let mut jobs = scheduler.jobs.iter();

@@ -31,7 +31,7 @@ pub(super) struct Profile {
     pub reports_cancellation: bool,
 }
 
-/// What happens to one call of the back end.
+/// A fault in one call of the back end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CallFault {
     Refused,

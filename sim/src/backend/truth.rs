@@ -82,7 +82,7 @@ impl Truth {
 }
 
 /// Returns a job's pod. Unless the scheduler `reports_cancellation`, another client's cancellation
-/// cannot be told from a failure.
+/// looks like a failure.
 pub(super) fn view(
     index: usize,
     job: &ActualJob,

@@ -1,4 +1,4 @@
-//! What each method of a back end must do, tested by calling it directly.
+//! Cases that call each method of a back end directly.
 
 use super::{
     CaseResult, Program, ensure,

@@ -19,7 +19,7 @@ use std::{
 };
 use tokio::time::{Instant, sleep, timeout};
 
-/// What the instances of the back end have started.
+/// The jobs that the instances of the back end have started.
 #[derive(Default)]
 struct Starts {
     jobs: Mutex<Vec<(String, Launch)>>,

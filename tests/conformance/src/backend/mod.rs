@@ -127,7 +127,7 @@ impl Case {
         self.requires.iter().copied().find(is_missing)
     }
 
-    /// Runs the case, and stops its jobs. No other case may use the system meanwhile.
+    /// Runs the case, and stops its jobs. No other case may use the system at the same time.
     ///
     /// # Errors
     /// Returns what the back end did wrong.

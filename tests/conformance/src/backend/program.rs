@@ -2,7 +2,7 @@
 
 use evenkeel::backend::JobTemplate;
 
-/// What a job has to do.
+/// The program that a job runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Program {

@@ -328,6 +328,14 @@ trials! {
         assert_eq!(rig.tombstones(), 0);
     }
 
+    async fn deleted_job_that_is_forgotten_before_its_end_loses_its_pod() {
+        let rig = Rig::with_job().await;
+        rig.scheduler.state().on_stop = OnStop::Fail;
+        rig.delete(None).await;
+        rig.scheduler.state().records[0].is_forgotten = true;
+        assert_eq!(rig.pods().await, []);
+    }
+
     async fn new_driver_keeps_a_tombstone_during_the_list_lag() {
         let mut rig = Rig::with_list_lag();
         rig.scheduler.state().on_stop = OnStop::Fail;
