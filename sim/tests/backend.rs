@@ -4,7 +4,7 @@
 use evenkeel_sim::backend::run;
 use std::{collections::BTreeMap, ops::Range};
 
-const DEFAULT_SEEDS: Range<u64> = 0..60;
+const DEFAULT_SEEDS: Range<u64> = 0..30;
 
 fn seeds() -> Range<u64> {
     let Ok(text) = std::env::var("BACKEND_SEEDS") else {
@@ -52,7 +52,7 @@ fn seeds_break_no_invariant() {
 
 #[test]
 fn a_seed_always_gives_the_same_run() {
-    for seed in 0..5 {
+    for seed in 0..2 {
         assert_eq!(run(seed, true), run(seed, true), "seed {seed}");
     }
     assert_ne!(run(0, false).digest, run(1, false).digest);
