@@ -47,7 +47,12 @@ pub(super) fn new(tag: &Tag, job: &Job, now: Time) -> Pod {
 }
 
 /// Marks the pod as being deleted, unless it already is.
-pub(super) fn set_deleting(pod: &mut Pod, grace: Duration, now: Time) {
+pub(super) fn set_deleting(pod: &mut Pod, job: &Job, grace: Duration, now: Time) {
+    // The core assumes that a deleted pod without a node never runs, and does not count it toward
+    // `max_executors`. A queued job can start until its stop takes effect.
+    if !job.state.has_ended() && pod.spec.node_name.is_none() {
+        Arc::make_mut(&mut pod.spec).node_name = Some(UNKNOWN_NODE.to_owned());
+    }
     let metadata = &mut pod.metadata;
     if metadata.deletion_timestamp.is_none() {
         metadata.deletion_timestamp = Some(clock::timestamp(now, seconds(grace)));

@@ -169,7 +169,7 @@ impl Tracker {
                     let mut pod = pods::new(&tag, job, server.now);
                     pods::set_state(&mut pod, job);
                     if is_deleted || matches!(job.state, JobState::Ended(End::Canceled(_))) {
-                        pods::set_deleting(&mut pod, grace, server.now);
+                        pods::set_deleting(&mut pod, job, grace, server.now);
                     }
                     server.store.write(pod)
                 });
@@ -222,7 +222,7 @@ impl Tracker {
         let (entry, grace) = (&self.entries[key], self.options.stop_grace);
         let has_ended = entry.job.state.has_ended();
         self.update_pod(key, |pod, now| {
-            pods::set_deleting(pod, grace, now);
+            pods::set_deleting(pod, &entry.job, grace, now);
             if has_ended {
                 pods::set_state(pod, &entry.job);
             }

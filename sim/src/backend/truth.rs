@@ -49,7 +49,7 @@ impl Truth {
         let (executor, uid) = (job.executor, view.uid.clone());
         if job.forgotten_at.is_some() {
             // A driver that has not seen the end can no longer learn how the job ended.
-            checker.mark_terminated(uid, FIRST_REVISION, Injected::PodFailure);
+            checker.mark_terminated(uid, FIRST_REVISION, Injected::Forgotten);
             return checker.mark_end_unknown(executor);
         }
         if job.state == Some(JobState::Ended(End::TimeLimit)) {
@@ -81,19 +81,15 @@ impl Truth {
     }
 }
 
-/// Returns a job's pod. Unless the scheduler `reports_cancellation`, another client's cancellation
-/// looks like a failure.
-pub(super) fn view(
-    index: usize,
-    job: &ActualJob,
-    template: u64,
-    reports_cancellation: bool,
-) -> PodView {
+/// Returns a job's pod. Another client's cancellation is a delete only once the scheduler lists it
+/// as one, which it never does if the job exits first.
+pub(super) fn view(index: usize, job: &ActualJob, template: u64) -> PodView {
     let mut view = PodView::running(FLEET, job.executor, job.group.clone());
     view.labels.template = Some(template);
     view.uid = Uid::from(&*index.to_string());
     view.node = job.node.map(Into::into);
-    let is_deleted = job.is_stopping && (reports_cancellation || !job.is_canceled_by_other);
+    let is_canceled = matches!(job.state, Some(JobState::Ended(End::Canceled(_))));
+    let is_deleted = job.is_stopping && (is_canceled || !job.is_canceled_by_other);
     view.deleting = is_deleted.then_some(30);
     view.ready = job.state == Some(JobState::Running);
     let exited = |exit_code| {

@@ -41,6 +41,10 @@ pub(crate) enum Injected {
     Deadline,
     /// The node lost the main container and made up an exit code for it.
     NodeFailure,
+    /// A back end no longer lists the job. Only views with an unknown end show this, because a slow
+    /// list can still deliver the actual one.
+    #[cfg_attr(not(feature = "backend"), expect(dead_code))]
+    Forgotten,
 }
 
 /// The [`Injected`] terminations by pod UID, each with the first revision that shows it.
@@ -55,7 +59,10 @@ impl InjectedTerminations {
     /// Returns the latest termination that was injected before this view was taken.
     fn shown_by(&self, view: &PodView) -> Option<Injected> {
         let mut newest_first = self.0.get(&view.uid)?.iter().rev();
-        let (_, injected) = newest_first.find(|(since, _)| *since <= view.revision)?;
+        let (_, injected) = newest_first.find(|(since, injected)| {
+            *since <= view.revision
+                && (*injected != Injected::Forgotten || view.reason.as_deref() == Some("Unknown"))
+        })?;
         Some(*injected)
     }
 
@@ -81,7 +88,7 @@ impl InjectedTerminations {
         };
         let failed = exit_code.map_or(End::Refused, |exit_code| End::Failed { exit_code });
         Some(match self.shown_by(view) {
-            Some(Injected::OwnDiskLimit | Injected::PodFailure) => failed,
+            Some(Injected::OwnDiskLimit | Injected::PodFailure | Injected::Forgotten) => failed,
             Some(Injected::Deadline) => End::Completed,
             Some(Injected::NodeFailure) => End::Voluntary,
             None if view.reason.is_some() => End::Voluntary,

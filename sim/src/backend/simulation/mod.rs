@@ -257,12 +257,7 @@ impl Simulation {
             self.log(|| format!("job {index}: {job:?}"));
             let (now, executor) = (self.now(), job.executor);
             let template = self.versions[job.version];
-            let view = truth::view(
-                index,
-                &job,
-                template,
-                self.plan.profile.reports_cancellation,
-            );
+            let view = truth::view(index, &job, template);
             self.truth.apply(&mut self.checker, now, index, &job, view);
             let is_running = self.truth.is_running(executor);
             if is_running && self.connected.insert(executor) {

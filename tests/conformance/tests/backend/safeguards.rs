@@ -336,6 +336,15 @@ trials! {
         assert_eq!(rig.pods().await, []);
     }
 
+    async fn deleted_job_counts_while_it_may_still_leave_the_queue() {
+        let (rig, _) = queued(Scheduler::new()).await;
+        rig.scheduler.state().on_stop = OnStop::Fail;
+        rig.delete(None).await;
+        let pod = rig.pod().await;
+        assert!(pod.deleting.is_some());
+        assert!(pod.node.is_some(), "the core does not count a deleted pod without a node");
+    }
+
     async fn new_driver_keeps_a_tombstone_during_the_list_lag() {
         let mut rig = Rig::with_list_lag();
         rig.scheduler.state().on_stop = OnStop::Fail;
