@@ -30,6 +30,7 @@ SlurmdSpoolDir=$dir/spool
 SlurmctldPidFile=$dir/slurmctld.pid
 SlurmdPidFile=$dir/slurmd.pid
 # The node needs no cgroups, and has room for more jobs than this machine has cores.
+KillWait=5
 ProctrackType=proctrack/linuxproc
 SelectType=select/cons_tres
 SelectTypeParameters=CR_CPU

@@ -2,12 +2,12 @@
 
 use super::{
     CaseResult, Program, ensure,
-    fixture::{Fixture, is_over},
+    fixture::{Fixture, is_over, is_running},
 };
 use evenkeel::backend::{End, ErrorKind, Job, JobState};
 use futures::future::join_all;
 use std::{collections::BTreeSet, time::Duration};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 /// Fails unless the job is listed with the tag that it was started with.
 fn expect_tag(fixture: &Fixture<'_>, id: &str, job: Option<&Job>) -> CaseResult {
@@ -94,6 +94,20 @@ pub(super) async fn stop_is_idempotent(fixture: &Fixture<'_>) -> CaseResult {
         }
         None => Ok(()),
     }
+}
+
+pub(super) async fn stop_kills_a_job_that_ignores_it(fixture: &Fixture<'_>) -> CaseResult {
+    let id = fixture.start(1, Program::IgnoreStop).await?;
+    fixture.wait_for(&id, "run", is_running).await?;
+    // The program needs a moment to set up its signal handling.
+    sleep(Duration::from_secs(2)).await;
+    fixture.call("stop", fixture.backend.stop(&id)).await?;
+    let options = fixture.harness.options();
+    let grace_ends = Instant::now() + options.stop_grace;
+    while Instant::now() < grace_ends && !is_over(fixture.job(&id).await?.as_ref()) {
+        sleep(options.poll_interval).await;
+    }
+    fixture.wait_for(&id, "get killed", is_over).await.map(drop)
 }
 
 pub(super) async fn outage_is_an_error(fixture: &Fixture<'_>) -> CaseResult {

@@ -101,6 +101,7 @@ cases! {
     calls::job_outlives_its_driver,
     calls::stop_ends_only_that_job,
     calls::stop_is_idempotent,
+    calls::stop_kills_a_job_that_ignores_it,
     calls::outage_is_an_error,
     calls::exit_codes_are_reported if ExitCodes,
     calls::arguments_and_environment_arrive if ExitCodes,

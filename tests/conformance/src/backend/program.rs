@@ -8,6 +8,8 @@ use evenkeel::backend::JobTemplate;
 pub enum Program {
     /// Runs for at least ten minutes, unless it is stopped.
     Wait,
+    /// Runs for at least ten minutes, and ignores requests to end, such as SIGTERM.
+    IgnoreStop,
     /// Runs for a while, and exits.
     Exit {
         /// The time to run.
@@ -29,6 +31,7 @@ impl Program {
         let shell = |script: &str| JobTemplate::new(["sh", "-c", script]);
         match self {
             Self::Wait => shell("exec sleep 600"),
+            Self::IgnoreStop => shell("trap '' TERM INT HUP; exec sleep 600"),
             Self::Exit {
                 after_seconds,
                 code,

@@ -16,6 +16,7 @@ pub enum Mistake {
     TagIsTruncated,
     StopIsNotIdempotent,
     StopIgnoresErrors,
+    StopNeverKills,
     StopIfQueuedIsUnconditional,
     ArgumentsAreSplit,
 }
@@ -127,6 +128,10 @@ impl State {
             };
         };
         if only_if_queued && self.records[index].job.state != JobState::Queued {
+            return Ok(());
+        }
+        let ignores_stop = self.records[index].launch.command == ["ignore-stop"];
+        if ignores_stop && self.mistake == Some(Mistake::StopNeverKills) {
             return Ok(());
         }
         match self.on_stop {
@@ -244,6 +249,7 @@ impl Harness for Scheduler {
                 code,
             } => JobTemplate::new(["exit".into(), after_seconds.to_string(), code.to_string()]),
             Program::CheckInput => JobTemplate::new(["check", Program::TEXT]),
+            Program::IgnoreStop => JobTemplate::new(["ignore-stop"]),
             _ => JobTemplate::new(["wait"]),
         }
     }

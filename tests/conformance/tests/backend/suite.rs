@@ -5,11 +5,12 @@ use crate::block_on;
 use evenkeel_conformance::backend::{CASES, Capability};
 use libtest_mimic::Trial;
 
-const MISTAKES: [(Mistake, &str); 7] = [
+const MISTAKES: [(Mistake, &str); 8] = [
     (Mistake::OutageIsEmptyList, "outage_is_an_error"),
     (Mistake::TagIsLost, "job_is_listed_with_its_tag"),
     (Mistake::TagIsTruncated, "job_is_listed_with_its_tag"),
     (Mistake::StopIsNotIdempotent, "stop_is_idempotent"),
+    (Mistake::StopNeverKills, "kills_a_job_that_ignores_it"),
     (Mistake::StopIgnoresErrors, "outage_is_an_error"),
     (Mistake::StopIfQueuedIsUnconditional, "spares_a_running_job"),
     (
