@@ -10,13 +10,14 @@ use crate::{
     api::{pod::OwnerReference, waits::PendingReason},
     lock::lock,
     port::{
-        Cluster, Lease, LeaseError, LeaseRequest, ListParams, LogError, LogParams, LogText, Request,
+        Cluster, Lease, LeaseError, LeaseRequest, ListParams, LogError, LogParams, LogText,
+        Request, Unsupported,
     },
     template::modify_manifest,
 };
 use async_trait::async_trait;
 use evenkeel_core::{
-    ExecutorId, Name, Revision, Uid,
+    Config, ExecutorId, Group, Name, Revision, Uid,
     input::{self, Failure},
     observed::{Error, Listing, Outcome, PodView, WatchEnd, WatchEvent},
 };
@@ -149,6 +150,14 @@ impl NumberedPods {
 #[async_trait]
 #[deny(clippy::missing_trait_methods)]
 impl Cluster for NumberedPods {
+    fn check_support(
+        &self,
+        config: &Config,
+        pods: &mut dyn Iterator<Item = (Group, String)>,
+    ) -> Result<(), Unsupported> {
+        self.cluster.check_support(config, pods)
+    }
+
     async fn list_pods(&self, options: ListParams, timeout: Duration) -> Result<Listing, Error> {
         let listing = self.cluster.list_pods(options, timeout).await?;
         Ok(self.names.translate_listing(listing))
