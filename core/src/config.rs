@@ -53,7 +53,7 @@ impl Config {
     /// Returns whether this is the config of a flight record that predates `rules_version`. Under
     /// those rules, every rejected create is a failure and is replaced immediately, a hold ends with
     /// all its creates at once, only a rollout ends a quota hold early, a backoff outlasts its
-    /// template, and idle workers go before protected pending ones.
+    /// template, and idle workers and running executors go before protected pending ones.
     pub(crate) fn has_original_rules(&self) -> bool {
         self.rules_version == 0
     }
@@ -219,7 +219,8 @@ pub enum Ramp {
 /// Scale-down config (SHRINK).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ScaleDownConfig {
-    /// Pending executors younger than this are not deleted by a scale-down (SHRINK-1).
+    /// Pending executors younger than this are not deleted by a scale-down, unless there is no
+    /// engine (SHRINK-1).
     pub pending_protection: Span,
     /// Whether busy executors get the annotations that stop cluster autoscalers from removing their
     /// nodes (SPOT). The shell sets the annotations.

@@ -60,7 +60,7 @@ keys! {
         avoided_node_timeout: OrNever => growing.avoided_node_timeout | "GROW-7" | "OR_NEVER" | "`5s`" | "3m",
         /// Exit codes that mean the application's own error, and don't count against a node.
         application_exit_codes: Vec<i32> => growing.application_exit_codes | "GROW-7" | "a list of whole numbers" | "`[]`" | "[52]",
-        /// Scale-down deletes no pending pod younger than this, unless it is queued.
+        /// Scale-down deletes no pending pod younger than this, unless it is queued or `engine` is `none`.
         pending_protection: Duration => shrinking.pending_protection | "SHRINK-1" | "DURATION" | "`60s`" | "30s",
         /// Whether Cluster Autoscaler and Karpenter may evict only idle executors.
         protect_busy: bool => shrinking.protect_busy | "SPOT" | "SWITCH" | "`false`" | "true",

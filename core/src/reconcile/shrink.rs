@@ -121,6 +121,8 @@ impl Planner<'_> {
     fn remove_victims(&mut self, summary: &GroupSummary<'_>, mut excess: u64) -> u64 {
         let protection = self.config.shrinking.pending_protection;
         let oldest_protected = Moment::from(self.gate.now).before(protection);
+        // Without an engine, sparing a pending executor would cost a running one.
+        let protects = self.config.engine != EngineMode::None || self.config.has_original_rules();
         for rank in [
             Rank::Refused,
             Rank::Unclear,
@@ -132,7 +134,7 @@ impl Planner<'_> {
             Rank::Unknown,
         ] {
             let youngest = match rank {
-                Rank::Unscheduled | Rank::Scheduled => {
+                Rank::Unscheduled | Rank::Scheduled if protects => {
                     self.wake_for_protection(summary, rank, oldest_protected);
                     oldest_protected
                 }

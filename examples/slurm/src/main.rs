@@ -4,7 +4,7 @@ use clap::Parser;
 use evenkeel::{
     Event, Fleet,
     backend::{BackendCluster, JobTemplate, Options},
-    core::{Config, Span, config::EngineMode, input::Shutdown, output::Notice},
+    core::{Config, config::EngineMode, input::Shutdown, output::Notice},
 };
 use slurm_fleet::Slurm;
 use std::{error::Error, path::PathBuf, process::ExitCode, sync::Arc, time::Duration};
@@ -63,12 +63,10 @@ async fn run(args: Args) -> Result<(), Box<dyn Error>> {
     let options = Options::default().with_poll_interval(Duration::from_secs(args.poll));
     let cluster = BackendCluster::open(slurm, &args.fleet, &args.state_dir, options)?;
     // The jobs register with no engine, so a running job counts as ready.
-    let mut config = Config {
+    let config = Config {
         engine: EngineMode::None,
         ..Config::default()
     };
-    // Otherwise, a scale-down would stop running jobs before those that were just submitted.
-    config.shrinking.pending_protection = Span(0);
     let mut fleet = Fleet::builder(args.fleet)
         .config(config)
         .group("jobs", args.jobs, template.build()?)

@@ -27,6 +27,15 @@ whatever-it-is-by-now:
       text: (Why::Shrink1, executor.revision())
       becomes: (Why::Shrink1, executor.revision().filter(|_| !PLANTED))
 
+running-before-pending:
+  rule: SHRINK-1
+  what: without an engine, a running executor is removed in place of a young pending one
+  found-by: [scenarios]
+  edits:
+    - file: core/src/reconcile/shrink.rs
+      text: let protects = self.config.engine
+      becomes: let protects = PLANTED || self.config.engine
+
 late-protection:
   rule: SHRINK-1
   what: a victim's protection ends before the plan's next wake-up time
