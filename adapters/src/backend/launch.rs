@@ -55,14 +55,13 @@ impl Launch {
     ) -> Result<(Self, Tag), String> {
         let original: Value = serde_json::from_str(manifest).map_err(|error| error.to_string())?;
         let metadata = &original["metadata"];
-        let tag = Tag::of_pod(metadata).ok_or("the pod's name or labels are invalid")?;
+        let mut tag = Tag::of_pod(metadata).ok_or("the pod's name or labels are invalid")?;
         if !metadata["ownerReferences"].is_null() {
             return Err("a back end's jobs cannot have an owner".to_owned());
         }
         let mut pod = original.clone();
         let mut launch = Self {
             name: tag.pod.to_string(),
-            tag: tag.to_string(),
             ..Self::default()
         };
         launch.take_spec(&mut pod["spec"])?;
@@ -77,6 +76,8 @@ impl Launch {
         if !features.contains(&Feature::AvoidNodes) {
             launch.avoid_nodes.clear();
         }
+        tag.avoids_nodes = !launch.avoid_nodes.is_empty();
+        launch.tag = tag.to_string();
         let missing = launch.needs().find(|needed| !features.contains(needed));
         match missing {
             Some(feature) => Err(format!(

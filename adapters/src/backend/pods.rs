@@ -60,9 +60,9 @@ pub(super) fn set_deleting(pod: &mut Pod, job: &Job, grace: Duration, now: Time)
     }
 }
 
-/// Records that the job is queued and may not use these nodes (GROW-7).
-pub(super) fn set_nodes_excluded(pod: &mut Pod, nodes: &[String]) {
-    annotate(pod, labels::LEFT_OUT, nodes.join(","));
+/// Records that the job is queued and may not use some nodes (GROW-7).
+pub(super) fn set_nodes_excluded(pod: &mut Pod) {
+    annotate(pod, labels::LEFT_OUT, String::new());
 }
 
 /// Updates the pod from the job's state.

@@ -49,7 +49,7 @@ impl Shared {
         }
         let id = result.map_err(|error| error.outcome())?;
         let mut tracker = self.tracker();
-        tracker.on_started(tag, &id, launch.avoid_nodes);
+        tracker.on_started(tag, &id);
         Ok(match tracker.pod(&name) {
             Some((view, job)) if job.id == id => Outcome::Done {
                 revision: Some(view.revision),

@@ -1,7 +1,8 @@
 //! The text that a back end stores with each job, from which any driver can identify its executor.
 //!
-//! The format is `evenkeel:FLEET:EXECUTOR:GROUP:TEMPLATE`, followed by `:POD` if the pod does not
-//! have its default name. Later versions must be able to read it, because they adopt running jobs.
+//! The format is `evenkeel:FLEET:EXECUTOR:GROUP:TEMPLATE`, followed by `.avoids` if the job may not
+//! use some nodes, and by `:POD` if the pod does not have its default name. Later versions must be
+//! able to read it, because they adopt running jobs.
 
 use crate::api::labels;
 use evenkeel_core::{ExecutorId, Name};
@@ -9,6 +10,7 @@ use serde_json::Value;
 use std::{collections::BTreeMap, fmt};
 
 const PREFIX: &str = "evenkeel";
+const AVOIDS_NODES: &str = ".avoids";
 
 /// The identity of a job's executor.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,6 +19,8 @@ pub(super) struct Tag {
     pub executor: ExecutorId,
     pub group: String,
     pub template: u64,
+    /// Whether the job may not use some nodes (GROW-7).
+    pub avoids_nodes: bool,
     pub pod: Name,
 }
 
@@ -29,6 +33,7 @@ impl Tag {
             executor: label(labels::EXECUTOR)?.parse().ok()?,
             group: label(labels::GROUP)?.to_owned(),
             template: labels::template_hash(label(labels::TEMPLATE)?)?,
+            avoids_nodes: false,
             pod: metadata["name"].as_str()?.into(),
         };
         Self::parse(&tag.to_string())
@@ -39,11 +44,13 @@ impl Tag {
     pub fn parse(text: &str) -> Option<Self> {
         let mut parts = text.strip_prefix(PREFIX)?.strip_prefix(':')?.split(':');
         let (fleet, executor): (_, ExecutorId) = (parts.next()?, parts.next()?.parse().ok()?);
+        let (group, template) = (parts.next()?, parts.next()?);
         let tag = Self {
             fleet: fleet.to_owned(),
             executor,
-            group: parts.next()?.to_owned(),
-            template: labels::template_hash(parts.next()?)?,
+            group: group.to_owned(),
+            template: labels::template_hash(template.trim_end_matches(AVOIDS_NODES))?,
+            avoids_nodes: template.ends_with(AVOIDS_NODES),
             pod: (parts.next()).map_or_else(|| executor.pod_name(fleet), Name::from),
         };
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.:".contains(c);
@@ -67,6 +74,9 @@ impl fmt::Display for Tag {
         let (fleet, executor, group) = (&self.fleet, self.executor, &self.group);
         let template = labels::template_value(self.template);
         write!(f, "{PREFIX}:{fleet}:{executor}:{group}:{template}")?;
+        if self.avoids_nodes {
+            f.write_str(AVOIDS_NODES)?;
+        }
         match self.pod == executor.pod_name(fleet) {
             true => Ok(()),
             false => write!(f, ":{}", self.pod),
@@ -85,8 +95,10 @@ mod tests {
             (&*tag.pod, &*tag.group, tag.template),
             ("demo-exec-2-17", "small", 255)
         );
-        let renamed = Tag::parse("evenkeel:demo:2-17:small:00000000000000ff:worker-3");
-        assert_eq!(&*renamed.expect("a valid tag").pod, "worker-3");
+        assert!(!tag.avoids_nodes);
+        let tag = Tag::parse("evenkeel:demo:2-17:small:00000000000000ff.avoids:worker-3");
+        let tag = tag.expect("a valid tag");
+        assert_eq!((&*tag.pod, tag.avoids_nodes), ("worker-3", true));
     }
 
     #[test]

@@ -38,7 +38,6 @@ struct Entry {
     expected_in: Poll,
     /// Whether `stop_if_queued` was called for the job.
     is_dequeued: bool,
-    excluded_nodes: Vec<String>,
     stop: Option<Stop>,
 }
 
@@ -181,7 +180,6 @@ impl Tracker {
             job: job.clone(),
             expected_in,
             is_dequeued: false,
-            excluded_nodes: Vec::new(),
             stop: None,
         })
     }
@@ -206,10 +204,8 @@ impl Tracker {
         let entry = &self.entries[key];
         if has_advanced {
             self.update_pod(key, |pod, _| pods::set_state(pod, &entry.job));
-        } else if before == JobState::Queued && !entry.excluded_nodes.is_empty() {
-            self.update_pod(key, |pod, _| {
-                pods::set_nodes_excluded(pod, &entry.excluded_nodes);
-            });
+        } else if before == JobState::Queued && entry.tag.avoids_nodes {
+            self.update_pod(key, |pod, _| pods::set_nodes_excluded(pod));
         }
         if entry.job.state.has_ended() && !self.has_pod(key) {
             self.entries.remove(key);
@@ -289,13 +285,13 @@ impl Tracker {
     }
 
     /// Records a successful start. A poll may have found the job, or an earlier one, in the meantime.
-    pub fn on_started(&mut self, tag: Tag, id: &str, excluded_nodes: Vec<String>) {
+    pub fn on_started(&mut self, tag: Tag, id: &str) {
         let key = job_key(&tag, id);
         if self.entries.contains_key(&key) || self.is_deleted(&key) {
             return;
         }
         let job = Job::new(id, tag.to_string(), JobState::Queued);
-        self.track(&key, tag, &job, true).excluded_nodes = excluded_nodes;
+        self.track(&key, tag, &job, true);
         if self.is_deleted(&key) {
             self.apply_deletion(&key);
         }

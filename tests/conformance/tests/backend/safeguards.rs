@@ -556,6 +556,22 @@ trials! {
         assert_eq!(rig.scheduler.state().list_calls.len(), 6);
     }
 
+    async fn adopted_job_still_shows_that_it_avoids_nodes() {
+        let scheduler = Scheduler::new();
+        scheduler.state().is_queue_held = true;
+        let mut rig = Rig::with(scheduler, Options::default());
+        let Request::Create { name, manifest } = create_request() else {
+            unreachable!()
+        };
+        let mut pod: serde_json::Value = serde_json::from_str(&manifest).unwrap();
+        pod["metadata"]["annotations"]["evenkeel.dev/nodes-left-out"] = "node-1".into();
+        let manifest = pod.to_string();
+        rig.cluster.submit(Request::Create { name, manifest }).await;
+        assert_eq!(rig.scheduler.state().records[0].launch.avoid_nodes, ["node-1"]);
+        rig.reopen();
+        assert!(rig.pod().await.conditions.nodes_excluded);
+    }
+
     async fn polling_ends_with_the_cluster() {
         let rig = Rig::with_job().await;
         rig.pods().await;
