@@ -121,7 +121,12 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.13.0</version>
         <configuration>
-          <compilerArgs><arg>-Xlint:unchecked,rawtypes,deprecation,try,serial,fallthrough,cast</arg><arg>-Werror</arg></compilerArgs>
+          <compilerArgs>
+            <arg>-Xlint:unchecked,rawtypes,deprecation,try,serial,fallthrough,cast</arg>
+            <arg>-Werror</arg>
+            <!-- By default, each string concatenation generates classes when it first runs, which delays the first executor. -->
+            <arg>-XDstringConcat=inline</arg>
+          </compilerArgs>
         </configuration>
       </plugin>
       <plugin>

@@ -66,7 +66,7 @@ class Access(Case):
             "the kubeconfig's user me has an auth-provider",
             "the kubeconfig's user me has a token that may be renewed, which Evenkeel cannot combine with kubernetes.impersonate.username",
         ]:
-            self.assertEqual(log.count(HAND_OVER + reason), 1, reason)
+            self.assertEqual(len([line for line in log.splitlines() if HAND_OVER in line and reason in line]), 1, reason)
         self.assertEqual(log.count(HAND_OVER), 4, log)
 
 

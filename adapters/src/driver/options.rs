@@ -20,6 +20,9 @@ pub struct Options {
     /// How long to retry an unreachable API server at startup. Defaults to 10 seconds, or 5 minutes
     /// in a pod without a terminal.
     pub connect_timeout: Option<Span>,
+    /// Whether `cluster: kube` refuses to start unless the driver may list, watch and delete its
+    /// pods, and list, get and delete any claims.
+    pub check_permissions: bool,
     /// The state directory for `cluster: process`. Defaults to `~/.local/state/evenkeel/FLEET`.
     pub state: Option<PathBuf>,
     /// The address of the control API. Self-reporting workers and pools of pods require it. An
@@ -72,6 +75,7 @@ impl Default for Options {
             #[cfg(feature = "kube")]
             kube: crate::kube::KubeOptions::default(),
             connect_timeout: None,
+            check_permissions: false,
             state: None,
             listen: None,
             advertise: None,

@@ -30,6 +30,8 @@ mod lease;
 mod log;
 mod owner;
 mod owner_repair;
+#[cfg(feature = "driver")]
+mod permissions;
 mod plugin;
 mod pod_events;
 mod proxy;

@@ -148,6 +148,8 @@ fn driver_options(args: &RunArgs) -> Options {
     let mut options = Options::default();
     options.kube = args.kube.flags();
     options.connect_timeout = args.connect_timeout;
+    options.check_permissions =
+        std::env::var_os("EVENKEEL_CHECK_PERMISSIONS").is_some_and(|value| value == "1");
     options.state.clone_from(&args.state);
     options.listen = args.listen;
     options.advertise.clone_from(&args.advertise);

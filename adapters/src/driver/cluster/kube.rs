@@ -167,6 +167,11 @@ impl<'a> Startup<'a> {
                 "config.lease_file: {path}: {error}"
             )));
         }
+        if self.options.check_permissions {
+            let check = cluster.check_permissions(self.definition.file().config.uses_claims());
+            let result = timeout(self.request_timeout(), check).await;
+            result.unwrap_or(Ok(())).map_err(Error::Invalid)?;
+        }
         let owner = timeout(self.request_timeout(), cluster.resolve_owner(&owner)).await;
         let owner = owner
             .map_err(|_| Error::Unreachable("timed out reading the executors' owner".to_owned()))?

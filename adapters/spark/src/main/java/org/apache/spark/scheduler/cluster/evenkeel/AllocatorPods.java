@@ -67,6 +67,12 @@ final class AllocatorPods implements ExecutorProvider {
     return credentials;
   }
 
+  /** Spark's allocator needs only {@code create} on claims, and can work without {@code list} or {@code delete} on pods. */
+  @Override
+  public boolean checksPermissions() {
+    return true;
+  }
+
   /** Short, because Spark's allocator can take over. */
   @Override
   public Duration startTimeout() {

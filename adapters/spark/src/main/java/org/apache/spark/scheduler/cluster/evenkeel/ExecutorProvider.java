@@ -19,6 +19,11 @@ interface ExecutorProvider {
     return Map.of();
   }
 
+  /** Returns whether the first start fails if the driver lacks permissions that the fleet needs. */
+  default boolean checksPermissions() {
+    return false;
+  }
+
   /** Returns how long {@code evenkeel run} may take to start before it counts as hung. */
   default Duration startTimeout() {
     return Duration.ofMinutes(1);

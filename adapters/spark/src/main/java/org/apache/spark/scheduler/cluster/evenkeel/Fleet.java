@@ -153,6 +153,8 @@ final class Fleet {
     command.addAll(provider.options());
     Map<String, String> environment = new HashMap<>(provider.environment());
     environment.put("EVENKEEL_SUPERVISED", "1"); // SIGTERM ends only the process, not its executors.
+    // After a restart, no other allocator could take over.
+    environment.put("EVENKEEL_CHECK_PERMISSIONS", child == null && provider.checksPermissions() ? "1" : "0");
     child = new ChildProcess(command, environment, token, this::onDiagnostic);
   }
 

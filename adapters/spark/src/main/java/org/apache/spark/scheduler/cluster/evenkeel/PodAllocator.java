@@ -17,6 +17,7 @@ import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
 import org.apache.spark.SparkException;
 import org.apache.spark.deploy.k8s.KubernetesConf;
+import org.apache.spark.deploy.k8s.submit.KubernetesClientUtils;
 import org.apache.spark.resource.ResourceProfile;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerApplicationEnd;
@@ -70,11 +71,11 @@ public final class PodAllocator {
     this.driverPod = driverPod;
     // Both steps are slow in a cold JVM, so run them while Spark builds the pod.
     FutureTask<?> binary = inBackground("evenkeel-unpack", () -> Binary.find(conf));
-    // This also opens the connection on which Spark creates the ConfigMap that the executors wait for.
-    FutureTask<?> permissions = inBackground("evenkeel-permissions", () -> {
-      Permissions.checkPods(client);
-      return null;
-    });
+    if (driverPod.isEmpty()) {
+      // Without a driver pod, the client's first request would be for the ConfigMap, which the executors wait for.
+      String configMap = KubernetesClientUtils.configMapNameExecutor();
+      inBackground("evenkeel-connect", () -> client.configMaps().withName(configMap).get());
+    }
     name = FleetManager.uniqueName(conf.get("spark.app.name"));
     failureLimit = new FailureLimit(conf);
     recoveryMode = new RecoveryMode(conf);
@@ -89,10 +90,6 @@ public final class PodAllocator {
       await(binary);
       started = new FleetManager(conf, name, pods);
       started.start(defaultGroup);
-      await(permissions);
-      if (usesClaims) {
-        Permissions.checkClaims(client);
-      }
     } catch (Exception | LinkageError e) {
       if (started != null) {
         started.discard();
