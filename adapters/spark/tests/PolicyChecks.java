@@ -215,14 +215,47 @@ public final class PolicyChecks {
   }
 
   static void testAnInvalidSettingIsNamed() {
-    for (String key : List.of("maxFreeRetries", "startTimeout", "replaceEarly", "maxRetryDelay")) {
-      String error = "";
-      try {
-        new Policies(conf(Policies.PREFIX + key, "-1"));
-      } catch (IllegalArgumentException e) {
-        error = e.getMessage();
+    for (String name : List.of("maxFreeRetries", "startTimeout", "replaceEarly", "maxRetryDelay", "replaceearly", "pool.grup")) {
+      for (String value : List.of("-1", "soon", "")) {
+        assertContains(true, Policies.PREFIX + name, settingsError(conf(Policies.PREFIX + name, value)));
       }
-      assertContains(true, Policies.PREFIX + key, error);
+    }
+  }
+
+  static void testReleasedSettingsAreAccepted() {
+    for (String name : "command url token.file pool.group pool.token.file pool.ca.file pool.checkVersions pool.timeout".split(" ")) {
+      assertEquals("", settingsError(conf(Policies.PREFIX + name, "any")));
+    }
+  }
+
+  static void testExecutorTimeIsSummedOverProfiles() {
+    String groups = "'a': {'unmet': {'waiting_for_schedule': {'executors': %d}, 'quota': {'executors': 9}}},"
+        + "'b': {'unmet': {'starting': {'executors': %d}, 'waiting_for_registration': {'executors': %d}}}";
+    ExecutorTime time = new ExecutorTime(5_000);
+    time.sample(5_000, json(String.format(groups, 3, 0, 0)), 0);
+    time.sample(14_000, json(String.format(groups, 3, 0, 0)), 0);
+    time.sample(16_000, json(String.format(groups, 0, 1, 2)), 0);
+    time.sample(35_000, json(String.format(groups, 0, 1, 2)), 0);
+    time.sample(35_000, json(""), 3);
+    time.sample(105_000, json(""), 3);
+    assertEquals(List.of("unscheduled: 30 executor-seconds (10%), waiting for a node",
+        "starting: 60 executor-seconds (20%), on a node, but not yet registered",
+        "registered: 210 executor-seconds (70%), with at most 3 executors at once"), time.lines());
+  }
+
+  static void testLossesAreSummarizedByCause() {
+    Summary.Losses losses = new Summary.Losses();
+    assertEquals(List.of("executors lost: none"), losses.lines());
+    List.of(crash(1, ""), EVICTION, EVICTION, "'cause': 'released'").forEach(notice -> losses.add(loss(notice)));
+    assertEquals(List.of("executors lost: 2 evicted, 1 app_failed", "executors removed on purpose: 1"), losses.lines());
+  }
+
+  private static String settingsError(SparkConf conf) {
+    try {
+      Settings.check(conf);
+      return "";
+    } catch (InvalidSettingException e) {
+      return e.getMessage();
     }
   }
 

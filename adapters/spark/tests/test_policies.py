@@ -20,7 +20,7 @@ import skips
 from api_server import wait_until
 from differential.application import Application, Settings
 from differential.cluster import Namespace, control_plane
-from differential.driver import HOME, JAR, Driver, compile_driver
+from differential.driver import HOME, JAR, Driver, DriverError, compile_driver
 from differential.kubelet import disruption
 from differential.losses import DELETIONS, Loss, node_pressure
 from differential.steps import LoseTask
@@ -45,11 +45,13 @@ class Units(skips.TestCase):
         self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
         self.assertEqual(len(result.stdout.splitlines()), (HERE / "PolicyChecks.java").read_text().count("static void test"))
 
-    def test_every_setting_is_documented(self):
-        (source,) = HERE.parent.glob("src/**/Policies.java")
-        names = set(re.findall(r'PREFIX \+ "(\w+)"', source.read_text()))
+    def test_every_setting_is_documented_and_accepted(self):
+        sources = {path.stem: path.read_text() for path in HERE.parent.glob("src/**/*.java")}
+        allocator, other = (set(re.findall(r'"([\w.]+)"', names)) for names in re.findall(r"Set\.of\((.*?)\);", sources["Settings"], re.S))
         docs = (HERE.parents[2] / "docs/spark.md").read_text().partition("\n### Settings\n")[2].partition("\n### ")[0]
-        self.assertEqual(set(re.findall(r"^\| `spark\.evenkeel\.(\w+)`", docs, re.M)), names)
+        self.assertEqual(set(re.findall(r"^\| `spark\.evenkeel\.([\w.]+)`", docs, re.M)), allocator)
+        used = re.findall(r'(?:PREFIX \+ "|"spark\.evenkeel\.)(\w[\w.]*)"', "".join(sources.values()))
+        self.assertEqual(set(used), allocator | other)
 
 
 class Applications(skips.TestCase):
@@ -92,6 +94,24 @@ class Applications(skips.TestCase):
         app.kubelet.lose(executor, DELETIONS[0])
         app.wait_until(lambda: app.executors, "the replacement")
         return self.pod(app)
+
+    def test_an_invalid_setting_fails_the_driver_with_its_name(self):
+        for name, value in [("maxFreeRetrys", "1"), ("startTimeout", "soon")]:
+            with self.subTest(name), self.assertRaisesRegex(DriverError, f"InvalidSettingException: .*spark.evenkeel.{name}"):
+                # The error takes precedence over a reason to hand over.
+                self.start({f"evenkeel.{name}": value, "kubernetes.executor.enableApiWatcher": "false"})
+            self.assertNotIn("hands over", self.log())
+
+    def test_the_summary_is_logged_once(self):
+        for deletes_pods in ("true", "false"):
+            app = self.start({"kubernetes.executor.deleteOnTermination": deletes_pods})
+            self.replace_executor(app)
+            self.wait_for_log("Executor 1 has ended")
+            self.driver.call("stop application")
+            lines = re.findall(r"Evenkeel summary: (.*)", self.log())
+            self.assertEqual([line.partition(":")[0] for line in lines], ["unscheduled", "starting", "registered", "executors lost"])
+            self.assertEqual(lines[3], "executors lost: 1 deleted_by_other")
+            self.doCleanups()
 
     def test_a_task_gets_a_bounded_number_of_free_retries(self):
         app = self.start()

@@ -5,6 +5,7 @@ import org.apache.spark.SecurityManager;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkException;
 import org.apache.spark.resource.ResourceProfile;
+import org.apache.spark.scheduler.cluster.evenkeel.InvalidSettingException;
 import org.apache.spark.scheduler.cluster.evenkeel.PodAllocator;
 import org.apache.spark.scheduler.cluster.evenkeel.ResizePlugins;
 import org.apache.spark.scheduler.cluster.k8s.ExecutorPodsAllocator;
@@ -20,14 +21,17 @@ import scala.collection.immutable.Map;
  * Lets Evenkeel manage the executor pods of a {@code k8s://} application. Select it with
  * {@code spark.kubernetes.allocation.pods.allocator=dev.evenkeel.spark.Allocator}.
  *
- * <p>If Evenkeel cannot honor a setting or fails to start, this class behaves as its superclass, Spark's own allocator.
- * It inherits instead of delegating because Spark enables some features only for instances of that class.
+ * <p>If Evenkeel cannot honor a Spark setting or fails to start, this class behaves as its superclass, Spark's own allocator.
+ * It inherits instead of delegating because Spark enables some features only for instances of that class. An invalid
+ * {@code spark.evenkeel.*} setting fails the driver.
  */
 public final class Allocator extends ExecutorPodsAllocator {
   private static final Logger LOG = LoggerFactory.getLogger(Allocator.class);
 
   /** Null after a hand-over to Spark's allocator. */
   private final PodAllocator evenkeel;
+  /** Thrown by {@link #start}. Spark would wrap an exception of the constructor, and leave its Kubernetes client running. */
+  private InvalidSettingException invalidSetting;
 
   /** Called by Spark, through reflection. */
   public Allocator(SparkConf conf, SecurityManager security, KubernetesExecutorBuilder steps, KubernetesClient client,
@@ -39,6 +43,8 @@ public final class Allocator extends ExecutorPodsAllocator {
       LOG.info("Evenkeel manages the executor pods ({})", started);
     } catch (InterruptedException e) {
       throw e;
+    } catch (InvalidSettingException e) {
+      invalidSetting = e;
     } catch (Exception | LinkageError e) {
       String reason = e instanceof SparkException ? String.valueOf(e.getMessage()) : e.toString();
       LOG.warn("Evenkeel hands over to Spark's allocator: {}", reason.replaceAll("\\s*\\R\\s*", " "));
@@ -56,6 +62,9 @@ public final class Allocator extends ExecutorPodsAllocator {
 
   @Override
   public void start(String applicationId, KubernetesClusterSchedulerBackend backend) {
+    if (invalidSetting != null) {
+      throw invalidSetting;
+    }
     if (evenkeel == null) {
       super.start(applicationId, backend);
       ResizePlugins.enable(backend);

@@ -65,6 +65,8 @@ final class EvenkeelBackend extends CoarseGrainedSchedulerBackend {
   @Override
   public void start() {
     super.start();
+    // Unlike the allocator, a master accepts unknown settings, as version 0.1.0 did.
+    Settings.unknown(conf()).forEach(key -> LOG.warn("Ignoring the unknown setting {}", key));
     try {
       Path dir = FleetManager.createDir();
       String binary = Binary.find(conf());

@@ -9,10 +9,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -48,6 +50,8 @@ final class FleetManager implements Fleet.Driver {
   private final String name;
   private final ExecutorProvider provider;
   private final Fleet fleet;
+  private final List<Timer> otherTimers = new CopyOnWriteArrayList<>();
+  private final List<Consumer<JsonNode>> noticeListeners = new CopyOnWriteArrayList<>();
   /** The target that Evenkeel has last accepted for each group. Only tasks of {@link #requests} use this and the next two. */
   private final Map<Group, Integer> sentTargets = new HashMap<>();
   /** The groups whose definition is about to be built again. */
@@ -97,6 +101,18 @@ final class FleetManager implements Fleet.Driver {
     executors = new ExecutorTracker(this, backend, scheduler, remove, onLoss.andThen(metrics::onLoss));
     timer.every(Duration.ofSeconds(10), monitor::poll);
     return executors;
+  }
+
+  /** Returns a timer with a thread of its own, which stops with the fleet. */
+  Timer newTimer() {
+    Timer created = new Timer();
+    otherTimers.add(created);
+    return created;
+  }
+
+  /** Passes all later notices to the listener, which must not block. */
+  void addNoticeListener(Consumer<JsonNode> listener) {
+    noticeListeners.add(listener);
   }
 
   /**
@@ -245,6 +261,7 @@ final class FleetManager implements Fleet.Driver {
     if (executors == null) {
       return;
     }
+    noticeListeners.forEach(listener -> listener.accept(notice));
     switch (notice.path("notice").asText()) {
       case "backoff":
         groups.named(notice.path("group")).forEach(group -> group.inBackoff = notice.hasNonNull("until"));
@@ -312,5 +329,6 @@ final class FleetManager implements Fleet.Driver {
   private void stopThreads() {
     requests.close();
     timer.close();
+    otherTimers.forEach(Timer::close);
   }
 }

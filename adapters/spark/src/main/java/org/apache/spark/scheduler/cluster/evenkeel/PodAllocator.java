@@ -51,6 +51,8 @@ public final class PodAllocator {
   private final AllocatorPods pods;
   private final FleetManager manager;
   private final boolean usesClaims;
+  private final Summary summary = new Summary();
+  private final Summary.Losses losses = new Summary.Losses();
   private volatile SparkContext sc;
   private volatile ExecutorTracker executors;
   private boolean stopping;
@@ -58,6 +60,7 @@ public final class PodAllocator {
   /** Starts Evenkeel without executors. If this throws, nothing is left running, and Spark's allocator can take over. */
   public PodAllocator(SparkConf conf, SecurityManager security, KubernetesExecutorBuilder steps, KubernetesClient client,
       Option<Pod> driverPod) throws SparkException, IOException, InterruptedException, ReflectiveOperationException {
+    Settings.check(conf);
     ResizePlugins.checkAbsent(conf);
     if (!conf.getBoolean(WATCHER, true)) {
       throw new SparkException(WATCHER + " is false, but Evenkeel has to watch pods");
@@ -132,6 +135,8 @@ public final class PodAllocator {
     sc = scheduler.sc();
     // Spark has read both by now. An application may reuse its settings for another SparkContext.
     conf.remove(WATCHER).remove(POLLING);
+    summary.add(new PhaseSampler(manager, backend)::lines);
+    summary.add(losses::lines);
     executors = manager.attach(backend, scheduler, backend::doRemoveExecutor, this::onLoss);
     executors.setDisruptionHandler(new PodDisruptions(conf, executors, manager.timer, this::readPod)::onDisrupted);
     failureLimit.attach(sc);
@@ -205,6 +210,7 @@ public final class PodAllocator {
   }
 
   private void onLoss(ExecutorLoss loss) {
+    losses.add(loss);
     failureLimit.onLoss(loss, executors::missing);
     recoveryMode.afterLoss(manager, executors);
   }
@@ -218,6 +224,7 @@ public final class PodAllocator {
       return;
     }
     stopping = true;
+    summary.log();
     if (AllocatorPods.keepsPods(conf)) {
       manager.discard();
       kubeconfig.close();
@@ -230,6 +237,7 @@ public final class PodAllocator {
 
   /** Deletes all executors and stops Evenkeel. As in Spark, does not wait for pods to terminate. Returns false if pods may remain. */
   public boolean stop() {
+    summary.log();
     boolean completed = manager.deleteExecutorsAndStop(SHUTDOWN_TIMEOUT);
     kubeconfig.close();
     if (!completed && usesClaims) {
