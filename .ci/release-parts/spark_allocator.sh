@@ -19,6 +19,8 @@ allocator_tests() {
       "$up" python3 -m unittest -v test_allocator.RealExecutors &&
       "$up" python3 -m unittest -v test_cluster_mode.Short &&
       "$up" python3 -m unittest -v test_cluster_mode.Decommissioning &&
+      "$up" python3 -m unittest -v test_spot &&
+      "$up" python3 compare_evictions.py evenkeel &&
       env -u EVENKEEL_BIN EVENKEEL_JAR="$2" "$up" python3 -m unittest -v test_cluster_mode.Long
   )
 }

@@ -64,11 +64,14 @@ public final class CheckLinks extends ClassVisitor {
   }
 
   private void check(boolean isStatic, String owner, String name, String descriptor) {
+    if (owner.startsWith("java/") || owner.startsWith("[")) {
+      return;
+    }
     if (owner.contains("/evenkeel/")) {
       if (seen.add(owner)) {
         queue.add(owner);
       }
-    } else if (!owner.startsWith("java/") && !owner.startsWith("[") && !exists(isStatic, owner, name, descriptor)) {
+    } else if (!exists(isStatic, owner, name, descriptor)) {
       errors.add("missing: " + owner + "." + name + " " + descriptor);
     }
   }

@@ -1,12 +1,16 @@
 package org.apache.spark.scheduler.cluster.evenkeel;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 import org.apache.spark.SparkConf;
 import org.apache.spark.scheduler.ExecutorExited;
 import org.apache.spark.scheduler.ExecutorLossReason;
@@ -248,6 +252,89 @@ public final class PolicyChecks {
     assertEquals(List.of("executors lost: none"), losses.lines());
     List.of(crash(1, ""), EVICTION, EVICTION, "'cause': 'released'").forEach(notice -> losses.add(loss(notice)));
     assertEquals(List.of("executors lost: 2 evicted, 1 app_failed", "executors removed on purpose: 1"), losses.lines());
+  }
+
+  static void testInvalidSpotSettingsAreNamed() {
+    for (String setting : List.of("decommission.enabled=yes", "decommission.gracePeriod=0", "fallback.after=1m",
+        "fallback.node.selector.a b=c", "fallback.node.selector.=c", "fallback.node.selector.a=on demand", "fallback.node.selector.a=",
+        "fallback.tolerations=a,b:Never")) {
+      String[] parts = (Policies.PREFIX + setting).split("=", 2);
+      assertContains(true, parts[0], settingsError(conf(parts)));
+    }
+    SparkConf conflict = conf("spark.evenkeel.decommission.enabled", "true").set("spark.evenkeel.drainDisrupted", "false");
+    assertContains(true, "spark.evenkeel.drainDisrupted", settingsError(conflict));
+  }
+
+  static void testTheFallbackChangesLabelsAndAddsTolerations() {
+    SparkConf conf = conf("spark.evenkeel.fallback.node.selector.karpenter.sh/capacity-type", "on-demand")
+        .set("spark.evenkeel.fallback.node.selector.spot", "-").set("spark.evenkeel.fallback.after", "90")
+        .set("spark.evenkeel.fallback.tolerations", "example.com/team=a:NoSchedule, costly");
+    assertEquals("", settingsError(conf));
+    ObjectNode group = (ObjectNode) json("'template': {'spec': {}}");
+    new Fallback(conf()).addTo(group);
+    assertEquals(false, group.has("fallbacks"));
+    new Fallback(conf).addTo(group);
+    assertEquals(json("'after': '90s', 'node_selector': {'karpenter.sh/capacity-type': 'on-demand', 'spot': null}, 'tolerations': ["
+        + "{'key': 'example.com/team', 'operator': 'Equal', 'value': 'a', 'effect': 'NoSchedule'}, {'key': 'costly', 'operator': 'Exists'}]"),
+        group.at("/fallbacks/0"));
+  }
+
+  static void testAnEvictedExecutorWorksUntilItIsReplacedAndServesUntilItsReadersEnd() {
+    assertEquals(List.of("20 STOP_SCHEDULING", "26 MIGRATE", "31 REDIRECT_READERS", "50 STOP"), depart(true, (second, state) -> {
+      state.hasPeer = true;
+      state.isReplaced = second >= 20;
+      state.isBusy = second <= 25;
+      state.blocks = second < 30 ? 9 : 0;
+      state.hasReaders = second < 50;
+    }));
+  }
+
+  static void testAnEvictedExecutorDoesNotWaitLongForItsReplacementOrItsTasks() {
+    // The task ends after the migration, and its output has to be migrated and redirected too.
+    assertEquals(List.of("30 STOP_SCHEDULING", "60 MIGRATE", "71 REDIRECT_READERS", "93 REDIRECT_READERS", "94 STOP"),
+        depart(true, (second, state) -> {
+          state.hasPeer = true;
+          state.isBusy = second < 90;
+          state.blocks = second < 70 || second == 90 || second == 91 ? 1 : 0;
+        }));
+  }
+
+  static void testBlocksMigrateOnlyOnceTheyHaveADestination() {
+    assertEquals(List.of("60 STOP_SCHEDULING", "100 MIGRATE", "106 REDIRECT_READERS", "107 STOP"), depart(true, (second, state) -> {
+      state.hasPeer = second >= 100;
+      state.blocks = second < 105 ? 1 : 0;
+    }));
+    assertEquals(List.of("60 STOP_SCHEDULING", "61 MIGRATE", "181 STOP"), depart(true, (second, state) -> {
+      state.hasFallbackStorage = true;
+      state.blocks = 1;
+    }));
+  }
+
+  static void testAScaleInHasNoDeadlineButGivesUpOnBlocksThatDoNotMove() {
+    assertEquals(List.of("1 REDIRECT_READERS", "3 STOP"), depart(false, (second, state) -> {}));
+    assertEquals(List.of("120 STOP"), depart(false, (second, state) -> state.blocks = 1));
+    assertEquals(List.of("300 MIGRATE", "601 REDIRECT_READERS", "900 STOP"), depart(false, (second, state) -> {
+      state.hasPeer = true;
+      state.isBusy = second < 300;
+      state.blocks = Math.min(300, Math.max(0, 600 - second));
+      state.hasReaders = second < 900;
+    }));
+  }
+
+  /** Runs a departure with a grace period of 120 s, given the state at each second. Returns its steps with their seconds. */
+  private static List<String> depart(boolean isDisrupted, BiConsumer<Integer, Departure.State> states) {
+    Departure departure = new Departure(0, Duration.ofSeconds(120), isDisrupted);
+    List<String> steps = new ArrayList<>();
+    Departure.Step step = null;
+    for (int second = 0; second < 1000 && step != Departure.Step.STOP; second++) {
+      Departure.State state = new Departure.State();
+      states.accept(second, state);
+      step = departure.next(second * 1000L, state);
+      if (step != Departure.Step.WAIT) {
+        steps.add(second + " " + step);
+      }
+    }
+    return steps;
   }
 
   private static String settingsError(SparkConf conf) {

@@ -5,11 +5,13 @@ Requires SPARK_HOME. image.sh describes the variables that select Java, the jar 
 
 import json
 import os
+import re
 import shutil
 import signal
 import socket
 import ssl
 import subprocess
+import sys
 import tempfile
 import threading
 import time
@@ -82,6 +84,23 @@ def build_image(*directories: Path, jvm_jobs: bool = True) -> None:
             run("javac", "--release", 11, "-proc:none", "-cp", HOME / "jars/*", "-d", classes, *jobs.glob("*.java"))
             run("jar", "cf", jobs / "gated.jar", "-C", classes, ".")
         run(HERE / "image.sh", IMAGE, root, *directories)
+
+
+def build_decommissioning_image(jvm_jobs: bool = True) -> None:
+    """Builds IMAGE with a preStop script: DECOM_SCRIPT, else Spark's own if SPARK_HOME is a full distribution, else pre_stop.sh."""
+    distributed = HOME / "kubernetes/dockerfiles/spark/decom.sh"
+    script = os.environ.get("DECOM_SCRIPT") or (distributed if distributed.exists() else HERE / "pre_stop.sh")
+    print(f"preStop script: {script}", file=sys.stderr)
+    with tempfile.TemporaryDirectory() as root:
+        files = {"opt/decom.sh": script}
+        # Spark's script uses options that busybox lacks.
+        for program in map(shutil.which, ("ps", "tail")):
+            files[f"usr/local/bin/{Path(program).name}"] = program
+            files |= {library: f"/{library}" for library in re.findall(r"/(\S+) \(0x", run("ldd", program))}
+        for target, source in files.items():
+            Path(root, target).parent.mkdir(parents=True, exist_ok=True)
+            Path(shutil.copy(source, Path(root, target))).chmod(0o755)
+        build_image(Path(root), jvm_jobs=jvm_jobs)
 
 
 class Gate:
@@ -226,3 +245,10 @@ class Application:
         """Returns the pods, claims, ConfigMaps and Services in the namespace, except the ConfigMap that Kubernetes adds."""
         names = [f"{resource}/{item['metadata']['name']}" for resource in RESOURCES.split() for item in self.get(resource)]
         return [name for name in names if name != "configmaps/kube-root-ca.crt"]
+
+
+def write_template(app: Application, spec: Object) -> Path:
+    """Writes a pod template file, and returns its path."""
+    path = CLUSTER / f"{app.name}.json"
+    path.write_text(json.dumps({"apiVersion": "v1", "kind": "Pod", "spec": spec}))
+    return path

@@ -2,9 +2,6 @@
 
 Requires SPARK_HOME. The `Long` class also requires Helm, a jar that carries the binary, and KUBEFLOW, the output directory of
 kubeflow/build.sh. If DRIVER_LOGS is set, the drivers' logs are saved in that directory.
-
-`Decommissioning` uses Spark's own preStop script if DECOM_SCRIPT names it, or if SPARK_HOME is a full distribution. Otherwise it
-uses pre_stop.sh.
 """
 
 import contextlib
@@ -24,7 +21,6 @@ from cluster_mode import (
     CLIENT_TIMEOUTS,
     CLUSTER,
     HERE,
-    HOME,
     IMAGE,
     JAR,
     JVM_JOB,
@@ -34,8 +30,10 @@ from cluster_mode import (
     TIMEOUT,
     WITH_EVENKEEL,
     Application,
+    build_decommissioning_image,
     build_image,
     run,
+    write_template,
 )
 
 KUBEFLOW = Path(os.environ.get("KUBEFLOW", HERE.parents[2] / "target/spark-operator"))
@@ -51,13 +49,6 @@ def parse_yaml(text):
 def chart_rules():
     """Returns the rules of the Role that Kubeflow's chart gives to drivers."""
     return parse_yaml(run("helm", "template", CHART, "--show-only", "templates/spark/rbac.yaml"))["rules"]
-
-
-def write_template(app, spec):
-    """Writes a pod template file, and returns its path."""
-    path = CLUSTER / f"{app.name}.json"
-    path.write_text(json.dumps({"apiVersion": "v1", "kind": "Pod", "spec": spec}))
-    return path
 
 
 def restart_kubelet(*flags):
@@ -94,6 +85,15 @@ class Case(skips.TestCase):
         self.assertFalse('Exception in thread "evenkeel' in log, "a thread of the allocator crashed")
         return log
 
+    def follow_log(self, app, pod):
+        """Copies the pod's log into a file that outlives the pod, and returns its path."""
+        path = CLUSTER / f"{pod['metadata']['name']}.log"
+        with path.open("w") as file:
+            process = subprocess.Popen(["kubectl", "-n", app.name, "logs", "--follow", pod["metadata"]["name"]], stdout=file)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return path
+
     def check_cleanup(self, app, *, resource=None, kept=()):
         """Checks that the driver removed what it created, and that deleting the driver, or that resource, removes the rest."""
         # spark-submit created the driver's pod and ConfigMaps, and the operator may add a Service for the UI.
@@ -117,19 +117,7 @@ class Short(Case):
 class Decommissioning(Case):
     @classmethod
     def setUpClass(cls):
-        distributed = HOME / "kubernetes/dockerfiles/spark/decom.sh"
-        script = os.environ.get("DECOM_SCRIPT") or (distributed if distributed.exists() else HERE / "pre_stop.sh")
-        print(f"preStop script: {script}")
-        with tempfile.TemporaryDirectory() as root:
-            files = {"opt/decom.sh": script}
-            # Spark's script uses options that busybox lacks.
-            for program in map(shutil.which, ("ps", "tail")):
-                files[f"usr/local/bin/{Path(program).name}"] = program
-                files |= {library: f"/{library}" for library in re.findall(r"/(\S+) \(0x", run("ldd", program))}
-            for target, source in files.items():
-                Path(root, target).parent.mkdir(parents=True, exist_ok=True)
-                Path(shutil.copy(source, Path(root, target))).chmod(0o755)
-            build_image(Path(root), jvm_jobs=False)
+        build_decommissioning_image(jvm_jobs=False)
 
     def test_evicted_and_deleted_executors_finish_their_tasks_and_migrate_their_data(self):
         with Application("decommissioning") as app:
@@ -175,15 +163,6 @@ class Decommissioning(Case):
         app.wait_until("the preStop script runs", script_runs)
         app.wait_until("the executor is decommissioning", lambda: "Blocked from shutdown" in log.read_text() or not script_runs())
         self.assertTrue(script_runs(), f"the executor did not wait for its task:\n{log.read_text()[-4000:]}")
-
-    def follow_log(self, app, pod):
-        """Copies the pod's log into a file that outlives the pod, and returns its path."""
-        path = CLUSTER / f"{pod['metadata']['name']}.log"
-        with path.open("w") as file:
-            process = subprocess.Popen(["kubectl", "-n", app.name, "logs", "--follow", pod["metadata"]["name"]], stdout=file)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return path
 
 
 class Long(Case):

@@ -49,7 +49,7 @@ class Units(skips.TestCase):
         sources = {path.stem: path.read_text() for path in HERE.parent.glob("src/**/*.java")}
         allocator, other = (set(re.findall(r'"([\w.]+)"', names)) for names in re.findall(r"Set\.of\((.*?)\);", sources["Settings"], re.S))
         docs = (HERE.parents[2] / "docs/spark.md").read_text().partition("\n### Settings\n")[2].partition("\n### ")[0]
-        self.assertEqual(set(re.findall(r"^\| `spark\.evenkeel\.([\w.]+)`", docs, re.M)), allocator)
+        self.assertEqual(set(re.findall(r"^\| `spark\.evenkeel\.([\w.]+?)(?:LABEL)?`", docs, re.M)), allocator)
         used = re.findall(r'(?:PREFIX \+ "|"spark\.evenkeel\.)(\w[\w.]*)"', "".join(sources.values()))
         self.assertEqual(set(used), allocator | other)
 
@@ -67,14 +67,14 @@ class Applications(skips.TestCase):
         cls.server = cls.enterClassContext(control_plane(cls.directory))
         cls.driver = cls.enterClassContext(closing(Driver(cls.directory / "classes", cls.directory / "driver.log")))
 
-    def start(self, settings=None):
+    def start(self, settings=None, uses_evenkeel=True):
         """Starts an application with one executor, whose jobs tolerate no task failure."""
         self.log_start = self.driver.log.stat().st_size
         namespace = Namespace(self.server, f"policies-{next(self.numbers)}", 2)
         app = self.enterContext(closing(Application(namespace, self.driver, Settings(1, False, 1, 1000))))
         command = {"evenkeel.command": os.environ["EVENKEEL_BIN"]} if "EVENKEEL_BIN" in os.environ else {}
         app.start({"kubernetes.allocation.pods.allocator": "dev.evenkeel.spark.Allocator", **command, **(settings or {})})
-        self.assertTrue(app.uses_evenkeel, self.log())
+        self.assertEqual(app.uses_evenkeel, uses_evenkeel, self.log())
         self.addCleanup(lambda: self.assertNotRegex(self.log(), FLEET_FILE_KEYS))
         return app
 
@@ -101,6 +101,27 @@ class Applications(skips.TestCase):
                 # The error takes precedence over a reason to hand over.
                 self.start({f"evenkeel.{name}": value, "kubernetes.executor.enableApiWatcher": "false"})
             self.assertNotIn("hands over", self.log())
+
+    def test_a_fallback_that_changes_nothing_fails_the_driver(self):
+        with self.assertRaisesRegex(DriverError, "spark.evenkeel.fallback.node.selector.spot does not change"):
+            self.start({"evenkeel.fallback.node.selector.spot": "-"})
+
+    def test_executors_that_keep_being_reclaimed_move_to_the_fallback(self):
+        app = self.start({"evenkeel.fallback.tolerations": "on-demand:NoSchedule"})
+        toleration = {"key": "on-demand", "operator": "Exists", "effect": "NoSchedule"}
+        for uses_fallback in (False, True):
+            app.sleep(2)  # longer than the window that applies without a fallback
+            (executor,) = app.executors
+            app.kubelet.lose(executor, DELETIONS[1])
+            app.wait_until(lambda: app.executors, "the replacement")
+            self.assertEqual(toleration in self.pod(app)["spec"]["tolerations"], uses_fallback)
+        self.wait_for_log("repeatedly preempted or evicted")
+
+    def test_after_a_hand_over_spark_decommissions_executors_itself(self):
+        for reason, command in [({}, ["sleep", "120"]), ({"kubernetes.allocation.maximum": "100"}, ["/opt/decom.sh"])]:
+            app = self.start({"evenkeel.decommission.enabled": "true", **reason}, uses_evenkeel=not reason)
+            self.assertEqual(self.pod(app)["spec"]["containers"][0]["lifecycle"]["preStop"]["exec"]["command"], command)
+            self.doCleanups()
 
     def test_the_summary_is_logged_once(self):
         for deletes_pods in ("true", "false"):

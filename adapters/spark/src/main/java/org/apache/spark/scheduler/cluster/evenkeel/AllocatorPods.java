@@ -30,6 +30,7 @@ final class AllocatorPods implements ExecutorProvider {
   private final PodTemplate.Builder templates;
   private final PodTemplate defaultTemplate;
   private final Policies policies;
+  private final Fallback fallback;
   /** The latest template that could be built for each profile. */
   private final Map<ResourceProfile, PodTemplate> built = new ConcurrentHashMap<>();
   /** The error that was last logged for each profile whose template cannot be rebuilt. */
@@ -49,6 +50,8 @@ final class AllocatorPods implements ExecutorProvider {
     this.isPollingEnabled = conf.getBoolean("spark.kubernetes.executor.enableApiPolling", true);
     ResourceProfile defaultProfile = ResourceProfile$.MODULE$.getOrCreateDefaultProfile(conf);
     this.defaultTemplate = templates.build(defaultProfile);
+    this.fallback = new Fallback(conf);
+    fallback.checkDiffersFrom(defaultTemplate.toJson());
     built.put(defaultProfile, defaultTemplate);
     this.credentials = credentials;
   }
@@ -157,7 +160,11 @@ final class AllocatorPods implements ExecutorProvider {
       config.put("backoff_after", policies.backoffAfter);
     } else {
       // In a backoff, all other executors would wait until a probe has registered.
-      config.put("backoff_after", FleetManager.MAX_FAILURE_LIMIT).put("backoff_window", "1s").put("backoff_first", "1s");
+      config.put("backoff_after", FleetManager.MAX_FAILURE_LIMIT);
+      // With a fallback, these two decide which disruptions count as repeated, and when the preferred nodes are tried again.
+      if (!fallback.isConfigured()) {
+        config.put("backoff_window", "1s").put("backoff_first", "1s");
+      }
     }
     if (policies.avoidsFailingNodes) {
       config.put("avoided_node_timeout", "2s");
@@ -249,6 +256,7 @@ final class AllocatorPods implements ExecutorProvider {
       }
     }
     group.set("template", pod);
+    fallback.addTo(group);
     // As in Spark, the driver's pod is the controller, so that Kueue admits the executors of an admitted driver.
     if (group.at("/template/metadata/labels").has("kueue.x-k8s.io/queue-name")) {
       group.withObject("/template/metadata/annotations").put("evenkeel.dev/queued-with-owner", "true");

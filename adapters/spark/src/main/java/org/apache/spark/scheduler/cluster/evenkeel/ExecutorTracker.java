@@ -286,7 +286,7 @@ final class ExecutorTracker {
     if (backend.decommissionExecutor(id, new ExecutorDecommissionInfo(message, Option.empty()), false, false)) {
       LOG.info("Draining executor {} ({})", id, message);
     }
-    if (!scheduler.sc().conf().getBoolean("spark.decommission.enabled", false)) {
+    if (!policies.decommissions && !scheduler.sc().conf().getBoolean("spark.decommission.enabled", false)) {
       reportDrainedWhenIdle(id);
     }
   }

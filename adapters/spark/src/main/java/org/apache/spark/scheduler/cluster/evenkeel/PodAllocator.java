@@ -61,6 +61,7 @@ public final class PodAllocator {
   public PodAllocator(SparkConf conf, SecurityManager security, KubernetesExecutorBuilder steps, KubernetesClient client,
       Option<Pod> driverPod) throws SparkException, IOException, InterruptedException, ReflectiveOperationException {
     Settings.check(conf);
+    DecommissionSetup.configureDriver(conf);
     ResizePlugins.checkAbsent(conf);
     if (!conf.getBoolean(WATCHER, true)) {
       throw new SparkException(WATCHER + " is false, but Evenkeel has to watch pods");
@@ -138,7 +139,13 @@ public final class PodAllocator {
     summary.add(new PhaseSampler(manager, backend)::lines);
     summary.add(losses::lines);
     executors = manager.attach(backend, scheduler, backend::doRemoveExecutor, this::onLoss);
-    executors.setDisruptionHandler(new PodDisruptions(conf, executors, manager.timer, this::readPod)::onDisrupted);
+    Decommissioner decommissioner = null;
+    if (new Policies(conf).decommissions) {
+      decommissioner = new Decommissioner(backend, scheduler, manager, executors);
+      summary.add(decommissioner::lines);
+    }
+    Fallback.report(manager, summary);
+    executors.setDisruptionHandler(new PodDisruptions(conf, executors, decommissioner, manager.timer, this::readPod)::onDisrupted);
     failureLimit.attach(sc);
     PodRefresher.start(conf, pods, manager);
     BackendPoller poller = new BackendPoller(conf, backend, executors, failureLimit, manager.timer);

@@ -18,6 +18,8 @@ import org.slf4j.LoggerFactory;
  * <p>With spark.decommission.enabled, the pod's preStop script signals the executor to decommission itself. If the driver does
  * the same at that moment, it refuses the executor's request, the signal counts as unhandled, and the executor exits at once.
  * This class then only supplies the cause, and drains the executor only if its pod is not deleted after all.
+ *
+ * <p>With spark.evenkeel.decommission.enabled, there is no such script, and the {@link Decommissioner} drains the executor.
  */
 final class PodDisruptions {
   private static final Logger LOG = LoggerFactory.getLogger(PodDisruptions.class);
@@ -30,6 +32,8 @@ final class PodDisruptions {
   /** Its threads end when they are idle. */
   private final ExecutorService threads = ThreadUtils.newDaemonCachedThreadPool("evenkeel-disruptions", 4, 10);
   private final ExecutorTracker executors;
+  /** Null unless spark.evenkeel.decommission.enabled is set. */
+  private final Decommissioner decommissioner;
   private final Function<String, Pod> pods;
   private final Timer timer;
   private final boolean isEnabled;
@@ -37,12 +41,13 @@ final class PodDisruptions {
   private final Redactor redactor;
 
   /** {@code pods} reads an executor's pod, and returns null if it does not exist. */
-  PodDisruptions(SparkConf conf, ExecutorTracker executors, Timer timer, Function<String, Pod> pods) {
+  PodDisruptions(SparkConf conf, ExecutorTracker executors, Decommissioner decommissioner, Timer timer, Function<String, Pod> pods) {
     this.executors = executors;
+    this.decommissioner = decommissioner;
     this.pods = pods;
     this.isEnabled = new Policies(conf).drainsDisrupted;
     this.timer = timer;
-    this.hasPreStopScript = conf.getBoolean("spark.decommission.enabled", false);
+    this.hasPreStopScript = decommissioner == null && conf.getBoolean("spark.decommission.enabled", false);
     this.redactor = new Redactor(conf);
   }
 
@@ -58,7 +63,7 @@ final class PodDisruptions {
       pod = pods.apply(id);
     } catch (RuntimeException e) {
       LOG.debug("Failed to read the pod of executor {}", id, e);
-      drain(id, "Evenkeel: the cluster is removing its pod", false);
+      drain(id, "Evenkeel: the cluster is removing its pod", null, false);
       return;
     }
     if (pod == null) {
@@ -78,13 +83,15 @@ final class PodDisruptions {
     if (isNodeLoss || (isDeleted && hasPreStopScript)) {
       executors.explainDecommission(id, message);
     } else {
-      drain(id, message, isOverdue);
+      drain(id, message, pod.getMetadata().getDeletionGracePeriodSeconds(), isOverdue);
     }
   }
 
   /** Drains the executor, unless its preStop script may be about to run. In that case, checks the pod again later. */
-  private void drain(String id, String message, boolean isOverdue) {
-    if (isOverdue || !hasPreStopScript) {
+  private void drain(String id, String message, Long deletionSeconds, boolean isOverdue) {
+    if (decommissioner != null) {
+      decommissioner.onDisrupted(id, message, deletionSeconds);
+    } else if (isOverdue || !hasPreStopScript) {
       executors.drain(id, message);
     } else if (!executors.isLost(id)) {
       executors.explainDecommission(id, message);

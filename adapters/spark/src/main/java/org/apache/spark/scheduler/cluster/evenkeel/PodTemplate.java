@@ -85,7 +85,9 @@ final class PodTemplate {
       KubernetesExecutorSpec spec = steps.buildFromFeatures(
           KubernetesConf.createExecutorConf(conf, id, conf.get("spark.app.id"), driverPod, profile.id()), security, client, profile);
       ObjectNode pod = toJson(spec.pod().pod());
-      pod.withObject("/spec").withArray("containers").add(toJson(spec.pod().container()));
+      ObjectNode container = toJson(spec.pod().container());
+      DecommissionSetup.configurePod(conf, pod, container);
+      pod.withObject("/spec").withArray("containers").add(container);
       ArrayNode claims = Fleet.JSON.createArrayNode();
       for (Object resource : resources(spec)) {
         ObjectNode json = toJson(resource);

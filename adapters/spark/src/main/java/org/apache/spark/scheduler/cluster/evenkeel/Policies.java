@@ -12,6 +12,7 @@ final class Policies {
   static final String MAX_FREE_RETRIES = PREFIX + "maxFreeRetries";
   static final String AVOID_FAILING_NODES = PREFIX + "avoidFailingNodes";
   static final String BACKOFF_AFTER = PREFIX + "backoffAfter";
+  private static final String DECOMMISSION = PREFIX + "decommission.enabled";
   private static final Duration MIN_RETRY_DELAY = Duration.ofSeconds(1);
 
   /** Whether Evenkeel runs as the allocator of a {@code k8s://} application, rather than as its master. */
@@ -21,6 +22,8 @@ final class Policies {
   final boolean discountsFailures;
   final boolean avoidsFailingNodes;
   final boolean drainsDisrupted;
+  final boolean decommissions;
+  final Duration decommissionGracePeriod;
   final boolean replacesEarly;
   final boolean createsConcurrently;
   final boolean logsExecutorOutput;
@@ -41,6 +44,11 @@ final class Policies {
     discountsFailures = conf.getBoolean(PREFIX + "discountFailures", true);
     avoidsFailingNodes = conf.getBoolean(AVOID_FAILING_NODES, true);
     drainsDisrupted = conf.getBoolean(PREFIX + "drainDisrupted", true);
+    decommissions = isAllocator && conf.getBoolean(DECOMMISSION, false);
+    decommissionGracePeriod = positiveDuration(conf, PREFIX + "decommission.gracePeriod", "2m");
+    if (decommissions && !drainsDisrupted) {
+      throw new IllegalArgumentException(DECOMMISSION + " requires " + PREFIX + "drainDisrupted");
+    }
     replacesEarly = conf.getBoolean(PREFIX + "replaceEarly", true);
     createsConcurrently = conf.getBoolean(PREFIX + "concurrentCreates", true);
     logsExecutorOutput = conf.getBoolean(PREFIX + "logExecutorOutput", true);
@@ -61,6 +69,15 @@ final class Policies {
 
   private static Duration duration(SparkConf conf, String key, Duration fallback) {
     return conf.contains(key) ? Duration.ofSeconds(checkNotNegative(key, conf.getTimeAsSeconds(key))) : fallback;
+  }
+
+  /** Reads a duration that cannot be turned off. */
+  static Duration positiveDuration(SparkConf conf, String key, String fallback) {
+    Duration duration = Duration.ofSeconds(conf.getTimeAsSeconds(key, fallback));
+    if (duration.toSeconds() < 1 || duration.toDays() > 365) {
+      throw new IllegalArgumentException(key + " must be between 1s and 365d");
+    }
+    return duration;
   }
 
   private static long checkNotNegative(String key, long value) {

@@ -56,7 +56,7 @@ final class RunningTasks {
   }
 
   /** Returns all task sets in the pool. Spark's own list omits task sets that have no pending tasks. */
-  private static Stream<TaskSetManager> taskSets(Schedulable pool) {
+  static Stream<TaskSetManager> taskSets(Schedulable pool) {
     return pool instanceof TaskSetManager
         ? Stream.of((TaskSetManager) pool)
         : pool.schedulableQueue().stream().flatMap(RunningTasks::taskSets);

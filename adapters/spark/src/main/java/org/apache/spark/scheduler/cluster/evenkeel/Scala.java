@@ -20,6 +20,11 @@ final class Scala {
     return list;
   }
 
+  /** Returns a Scala list with one item. */
+  static Object listOf(Object item) {
+    return scala.collection.immutable.List$.MODULE$.empty().$colon$colon(item);
+  }
+
   static <K, V> Map<K, V> toMap(Iterable<Tuple2<K, V>> entries) {
     Map<K, V> map = new LinkedHashMap<>();
     toList(entries).forEach(entry -> map.put(entry._1(), entry._2()));

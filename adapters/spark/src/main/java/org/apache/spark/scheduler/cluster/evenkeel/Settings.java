@@ -8,15 +8,23 @@ import org.apache.spark.SparkConf;
 
 /** Validates the names and values of all {@code spark.evenkeel.*} settings. */
 final class Settings {
-  /** The allocator's settings, without the prefix. A test compares this list with the table in docs/spark.md. */
+  /**
+   * The allocator's settings, without the prefix. A label's key follows the one that ends with a dot. A test compares this list
+   * with the table in docs/spark.md.
+   */
   private static final Set<String> ALLOCATOR = Set.of(
       "abortJobs",
       "avoidFailingNodes",
       "backoffAfter",
       "concurrentCreates",
       "containerErrorTimeout",
+      "decommission.enabled",
+      "decommission.gracePeriod",
       "discountFailures",
       "drainDisrupted",
+      "fallback.after",
+      "fallback.node.selector.",
+      "fallback.tolerations",
       "ignoreNodeLosses",
       "logExecutorOutput",
       "maxFreeRetries",
@@ -38,6 +46,7 @@ final class Settings {
     }
     try {
       new Policies(conf);
+      new Fallback(conf);
     } catch (IllegalArgumentException e) {
       throw new InvalidSettingException(e.getMessage());
     }
@@ -47,6 +56,6 @@ final class Settings {
   static List<String> unknown(SparkConf conf) {
     return Stream.of(conf.getAllWithPrefix(Policies.PREFIX)).map(setting -> setting._1())
         .filter(name -> !ALLOCATOR.contains(name) && !OTHER.contains(name))
-        .map(name -> Policies.PREFIX + name).sorted().collect(Collectors.toList());
+        .map(name -> Policies.PREFIX + name).filter(key -> !key.startsWith(Fallback.NODE_SELECTOR)).sorted().collect(Collectors.toList());
   }
 }

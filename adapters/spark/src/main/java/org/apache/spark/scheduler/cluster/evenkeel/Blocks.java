@@ -1,0 +1,114 @@
+package org.apache.spark.scheduler.cluster.evenkeel;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.spark.MapOutputTrackerMaster;
+import org.apache.spark.SparkContext;
+import org.apache.spark.scheduler.MapStatus;
+import org.apache.spark.storage.BlockManagerId;
+import org.apache.spark.storage.BlockManagerMaster;
+import org.apache.spark.storage.BlockManagerMessages;
+import scala.Product;
+import scala.collection.Iterable;
+import scala.reflect.ClassTag;
+import scala.reflect.ClassTag$;
+
+/** Finds the map outputs and cached blocks on executors, and starts their migration. It omits the kinds that are not to be migrated. */
+final class Blocks {
+  static final String MIGRATION_SETTING = "spark.storage.decommission.enabled";
+  private static final ClassTag<Object> ANY = ClassTag$.MODULE$.apply(Object.class);
+
+  /** The output of one map task. Spark updates the status in place when the output moves. */
+  static final class MapOutput {
+    final int shuffle;
+    final MapStatus status;
+
+    MapOutput(int shuffle, MapStatus status) {
+      this.shuffle = shuffle;
+      this.status = status;
+    }
+  }
+
+  private final SparkContext sc;
+  private final BlockManagerMaster master;
+
+  Blocks(SparkContext sc) {
+    this.sc = sc;
+    this.master = sc.env().blockManager().master();
+  }
+
+  boolean hasFallbackStorage() {
+    return sc.conf().contains("spark.storage.decommission.fallbackStorage.path");
+  }
+
+  private boolean migrates(String kind) {
+    return sc.conf().getBoolean(MIGRATION_SETTING, true) && sc.conf().getBoolean("spark.storage.decommission." + kind + ".enabled", true);
+  }
+
+  /** Returns the block managers by executor id. An executor registers its block manager a moment after itself. */
+  Map<String, BlockManagerId> managers() {
+    Map<String, BlockManagerId> managers = new HashMap<>();
+    Scala.toMap(master.getMemoryStatus()).keySet().forEach(manager -> managers.put(manager.executorId(), manager));
+    return managers;
+  }
+
+  /** Returns the map outputs on each of these executors. */
+  Map<String, List<MapOutput>> mapOutputs(Set<String> executors) {
+    Map<String, List<MapOutput>> outputs = new HashMap<>();
+    executors.forEach(executor -> outputs.put(executor, new ArrayList<>()));
+    if (!migrates("shuffleBlocks") || sc.shuffleDriverComponents().supportsReliableStorage()) {
+      return outputs;
+    }
+    for (var shuffle : Scala.toList(((MapOutputTrackerMaster) sc.env().mapOutputTracker()).shuffleStatuses())) {
+      shuffle._2().withMapStatuses(statuses -> {
+        for (MapStatus status : statuses) {
+          List<MapOutput> found = status == null ? null : outputs.get(status.location().executorId());
+          if (found != null) {
+            found.add(new MapOutput((Integer) shuffle._1(), status));
+          }
+        }
+        return null;
+      });
+    }
+    return outputs;
+  }
+
+  /** Returns the number of cached blocks in this block manager that none of the {@code peers} has. */
+  int countCached(BlockManagerId manager, Set<String> peers) {
+    if (manager == null || !migrates("rddBlocks")) {
+      return 0;
+    }
+    // The methods for the request and for a block's other replicas have different return types in Scala 2.12 and 2.13.
+    Object blocks = master.driverEndpoint().askSync(new BlockManagerMessages.GetReplicateInfoForRDDBlocks(manager), ANY);
+    int count = 0;
+    for (Object block : Scala.toList((Iterable<?>) blocks)) {
+      List<?> replicas = Scala.toList((Iterable<?>) ((Product) block).productElement(1));
+      if (replicas.stream().noneMatch(replica -> peers.contains(((BlockManagerId) replica).executorId()))) {
+        count++;
+      }
+    }
+    return count;
+  }
+
+  /** Keeps other executors from migrating or replicating blocks to this one. */
+  void excludeAsPeer(String executor) {
+    try {
+      // The parameter's type differs between Scala 2.12 and 2.13.
+      var constructor = BlockManagerMessages.DecommissionBlockManagers.class.getConstructors()[0];
+      master.driverEndpoint().askSync(constructor.newInstance(Scala.listOf(executor)), ANY);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Starts the migration. Unlike a decommissioned executor, this one does not exit when it has finished. */
+  void migrate(String executor) {
+    var endpoint = master.getExecutorEndpointRef(executor);
+    if (endpoint.isDefined()) {
+      endpoint.get().ask(BlockManagerMessages.DecommissionBlockManager$.MODULE$, ANY);
+    }
+  }
+}

@@ -1,0 +1,229 @@
+package org.apache.spark.scheduler.cluster.evenkeel;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.apache.spark.scheduler.ExecutorDecommissionInfo;
+import org.apache.spark.scheduler.ExecutorKilled$;
+import org.apache.spark.scheduler.MapStatus;
+import org.apache.spark.scheduler.TaskSchedulerImpl;
+import org.apache.spark.scheduler.cluster.k8s.KubernetesClusterSchedulerBackend;
+import org.apache.spark.storage.BlockManagerId;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import scala.Option;
+
+/**
+ * Removes executors without losing their tasks or data (spark.evenkeel.decommission.enabled). It takes over each executor whose
+ * pod is disrupted or that Spark decommissions, and executes the steps of its {@link Departure}. All work happens on one thread.
+ */
+final class Decommissioner {
+  private static final Logger LOG = LoggerFactory.getLogger(Decommissioner.class);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+  /** An executor that is leaving. */
+  private static final class Leaving {
+    final String id;
+    final Departure departure;
+    /** The loss reason for Spark, or null if Spark already has one. */
+    final String reason;
+    /** The map outputs that have been seen on the executor, and their shuffles. */
+    final Set<MapStatus> outputs = new HashSet<>();
+    final Set<Integer> shuffles = new HashSet<>();
+    /** The running tasks that may know the old locations of these outputs. */
+    Set<Long> readers = new HashSet<>();
+    int cachedBlocks;
+    int peakCachedBlocks;
+    /** Null until the executor has been seen registered. */
+    Departure.State state;
+    boolean isStopped;
+
+    Leaving(String id, Departure departure, String reason) {
+      this.id = id;
+      this.departure = departure;
+      this.reason = reason;
+    }
+  }
+
+  private final KubernetesClusterSchedulerBackend backend;
+  private final TaskSchedulerImpl scheduler;
+  private final ExecutorTracker executors;
+  private final Groups groups;
+  private final Timer timer;
+  private final Blocks blocks;
+  private final Duration gracePeriod;
+  private final Map<String, Leaving> leaving = new HashMap<>();
+  /** The totals for the summary. Only the timer's thread writes them. */
+  private volatile long completed;
+  private volatile long interrupted;
+  private volatile long movedOutputs;
+  private volatile long movedCachedBlocks;
+
+  Decommissioner(KubernetesClusterSchedulerBackend backend, TaskSchedulerImpl scheduler, FleetManager manager, ExecutorTracker executors) {
+    this.backend = backend;
+    this.scheduler = scheduler;
+    this.executors = executors;
+    this.groups = manager.groups;
+    this.timer = manager.newTimer();
+    this.blocks = new Blocks(scheduler.sc());
+    this.gracePeriod = new Policies(scheduler.sc().conf()).decommissionGracePeriod;
+    DecommissionSetup.configureExecutors(scheduler.sc(), manager.requests);
+    timer.every(POLL_INTERVAL, this::poll);
+  }
+
+  /** Takes over an executor whose pod the cluster is removing. {@code deletionSeconds} is the deletion's grace period, or null. */
+  void onDisrupted(String id, String reason, Long deletionSeconds) {
+    long noticedAtMs = nowMs();
+    // The preStop hook ends after the configured period, even if the deletion allows more.
+    Duration notice = deletionSeconds == null ? gracePeriod : Duration.ofSeconds(Math.min(deletionSeconds, gracePeriod.toSeconds()));
+    timer.after(Duration.ZERO, () -> {
+      if (leaving.putIfAbsent(id, new Leaving(id, new Departure(noticedAtMs, notice, true), reason)) == null) {
+        LOG.info("Executor {} has {} s to leave ({})", id, notice.toSeconds(), reason);
+        blocks.excludeAsPeer(id);
+      }
+    });
+  }
+
+  private void poll() {
+    if (scheduler.sc().isStopped()) {
+      return;
+    }
+    List<String> decommissioned;
+    synchronized (backend) {
+      decommissioned = Scala.toList(backend.executorsPendingDecommission().keySet());
+    }
+    decommissioned.forEach(id -> leaving.computeIfAbsent(id, key -> new Leaving(id, new Departure(nowMs(), gracePeriod, false), null)));
+    for (Leaving executor : List.copyOf(leaving.values())) {
+      // A disrupted executor may not have registered yet.
+      if (!executors.isRegistered(executor.id) && (executor.state != null || executors.isLost(executor.id))) {
+        onRemoved(leaving.remove(executor.id));
+      }
+    }
+    if (!leaving.isEmpty()) {
+      advanceAll();
+    }
+  }
+
+  private void advanceAll() {
+    // Read the tasks before the blocks, so that the blocks of a task that ends in between are not missed.
+    ShuffleReaders tasks = new ShuffleReaders(scheduler);
+    Map<String, List<Blocks.MapOutput>> outputs = blocks.mapOutputs(leaving.keySet());
+    Map<String, BlockManagerId> managers = blocks.managers();
+    Set<String> peers = new HashSet<>(managers.keySet());
+    peers.removeIf(id -> leaving.containsKey(id) || !backend.isExecutorActive(id));
+    Map<Integer, Integer> peersByProfile = new HashMap<>();
+    peers.forEach(id -> peersByProfile.merge(backend.getExecutorResourceProfileId(id), 1, Integer::sum));
+
+    for (Leaving executor : leaving.values()) {
+      int cachedBlocks = blocks.countCached(managers.get(executor.id), peers);
+      // Check this last: the blocks of an executor that Spark has just removed would appear to have moved.
+      Groups.Group group = groups.get(backend.getExecutorResourceProfileId(executor.id));
+      if (group == null || executor.isStopped) {
+        continue;
+      }
+      record(executor, outputs.get(executor.id), cachedBlocks, tasks);
+      Departure.State state = new Departure.State();
+      state.isReplaced = peersByProfile.getOrDefault(group.profile.id(), 0) >= group.target;
+      state.hasPeer = !peers.isEmpty();
+      state.hasFallbackStorage = blocks.hasFallbackStorage();
+      state.isBusy = tasks.isBusy(executor.id);
+      state.blocks = outputs.get(executor.id).size() + cachedBlocks;
+      state.hasReaders = !executor.readers.isEmpty();
+      executor.state = state;
+      execute(executor, executor.departure.next(nowMs(), state));
+    }
+  }
+
+  private static void record(Leaving executor, List<Blocks.MapOutput> outputs, int cachedBlocks, ShuffleReaders tasks) {
+    for (Blocks.MapOutput output : outputs) {
+      executor.outputs.add(output.status);
+      executor.shuffles.add(output.shuffle);
+    }
+    executor.cachedBlocks = cachedBlocks;
+    executor.peakCachedBlocks = Math.max(executor.peakCachedBlocks, cachedBlocks);
+    if (executor.departure.isRedirected()) {
+      executor.readers.retainAll(tasks.of(executor.shuffles));
+    } else {
+      executor.readers = tasks.of(executor.shuffles);
+    }
+  }
+
+  private void execute(Leaving executor, Departure.Step step) {
+    switch (step) {
+      case STOP_SCHEDULING:
+        LOG.info("Executor {} gets no more tasks", executor.id);
+        backend.decommissionExecutor(executor.id, new ExecutorDecommissionInfo(executor.reason, Option.empty()), false, true);
+        break;
+      case MIGRATE:
+        LOG.info("Executor {} starts to migrate {}", executor.id, Summary.count(executor.state.blocks, "block"));
+        blocks.migrate(executor.id);
+        break;
+      case REDIRECT_READERS:
+        if (!executor.shuffles.isEmpty()) {
+          executor.readers = ShuffleReaders.redirect(scheduler).of(executor.shuffles);
+          LOG.info("Executor {} has migrated its blocks, and waits for {} that may read from it", executor.id,
+              Summary.count(executor.readers.size(), "task"));
+        }
+        break;
+      case STOP:
+        executor.isStopped = true;
+        // Spark tells the executor to exit, and reports the decommissioning's reason instead of this one.
+        backend.doRemoveExecutor(executor.id, ExecutorKilled$.MODULE$);
+        break;
+      default:
+    }
+  }
+
+  private void onRemoved(Leaving executor) {
+    if (executor.state == null) {
+      return;
+    }
+    Set<String> destinations = new TreeSet<>();
+    executor.outputs.removeIf(output -> output.location().executorId().equals(executor.id));
+    executor.outputs.forEach(output -> destinations.add(output.location().executorId()));
+    int cachedBlocks = executor.peakCachedBlocks - executor.cachedBlocks;
+    movedOutputs += executor.outputs.size();
+    movedCachedBlocks += cachedBlocks;
+    String moved = describe(executor.outputs.size(), cachedBlocks) + (destinations.isEmpty() ? "" : "; the map outputs are on " + destinations);
+
+    List<String> losses = new ArrayList<>();
+    if (executor.state.blocks > 0) {
+      losses.add("it still held " + Summary.count(executor.state.blocks, "block"));
+    }
+    if (executor.state.isBusy) {
+      losses.add("it was running tasks");
+    }
+    if (executor.state.hasReaders) {
+      losses.add("tasks could still read from it");
+    }
+    if (losses.isEmpty()) {
+      completed++;
+      LOG.info("Executor {} has left without loss, and migrated {}", executor.id, moved);
+    } else {
+      interrupted++;
+      LOG.warn("Executor {} has ended while {}. It migrated {}", executor.id, String.join(" and ", losses), moved);
+    }
+  }
+
+  /** Returns the lines for the {@link Summary}. */
+  List<String> lines() {
+    if (completed + interrupted == 0) {
+      return List.of();
+    }
+    return List.of("decommissioned: " + completed + " of " + Summary.count(completed + interrupted, "executor") + " without loss",
+        "migrated: " + describe(movedOutputs, movedCachedBlocks));
+  }
+
+  private static String describe(long outputs, long cachedBlocks) {
+    return Summary.count(outputs, "map output") + " and " + Summary.count(cachedBlocks, "cached block");
+  }
+
+  private static long nowMs() {
+    return System.nanoTime() / 1_000_000;
+  }
+}

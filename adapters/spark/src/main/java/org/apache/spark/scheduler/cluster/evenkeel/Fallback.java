@@ -1,0 +1,122 @@
+package org.apache.spark.scheduler.cluster.evenkeel;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.spark.SparkConf;
+
+/** Translates {@code spark.evenkeel.fallback.*}, the nodes to use when the preferred ones are unavailable, into a group's fallbacks. */
+final class Fallback {
+  /** A label's key follows this prefix. */
+  static final String NODE_SELECTOR = Policies.PREFIX + "fallback.node.selector.";
+  private static final String TOLERATIONS = Policies.PREFIX + "fallback.tolerations";
+  private static final String AFTER = Policies.PREFIX + "fallback.after";
+  /** The value that removes a label from the selector. No label can have it. */
+  private static final String REMOVE = "-";
+
+  private static final String NAME = "[A-Za-z0-9](?:[\\w.-]{0,61}[A-Za-z0-9])?";
+  private static final String DNS_LABEL = "[a-z0-9](?:[a-z0-9-]*[a-z0-9])?";
+  private static final String KEY = "(?:(?=[^/]{1,253}/)" + DNS_LABEL + "(?:\\." + DNS_LABEL + ")*/)?" + NAME;
+  /** The syntax of a taint in kubectl, except that the effect is optional. */
+  private static final Pattern TAINT = Pattern.compile("(" + KEY + ")(?:=(" + NAME + "))?(?::(NoSchedule|PreferNoSchedule|NoExecute))?");
+
+  private final ObjectNode nodeSelector = Fleet.JSON.createObjectNode();
+  private final ArrayNode tolerations = Fleet.JSON.createArrayNode();
+  private final long afterSeconds;
+
+  /** Throws an IllegalArgumentException that names the setting if a value is invalid. */
+  Fallback(SparkConf conf) {
+    for (var setting : conf.getAllWithPrefix(NODE_SELECTOR)) {
+      addLabel(setting._1(), setting._2().strip());
+    }
+    for (String taint : conf.get(TOLERATIONS, "").split(",")) {
+      if (!taint.isBlank()) {
+        addToleration(taint.strip());
+      }
+    }
+    afterSeconds = Policies.positiveDuration(conf, AFTER, "5m").toSeconds();
+    if (conf.contains(AFTER) && !isConfigured()) {
+      throw new InvalidSettingException(AFTER + " requires " + NODE_SELECTOR + "* or " + TOLERATIONS);
+    }
+  }
+
+  private void addLabel(String key, String value) {
+    if (!key.matches(KEY)) {
+      throw new InvalidSettingException(NODE_SELECTOR + key + " does not end with a valid label key");
+    }
+    if (!value.equals(REMOVE) && !value.matches(NAME)) {
+      throw new InvalidSettingException(NODE_SELECTOR + key + " must be a label value, or " + REMOVE + " to remove the label");
+    }
+    nodeSelector.put(key, value.equals(REMOVE) ? null : value);
+  }
+
+  private void addToleration(String taint) {
+    Matcher parts = TAINT.matcher(taint);
+    if (!parts.matches()) {
+      throw new InvalidSettingException(TOLERATIONS + ": " + taint + " is not of the form KEY[=VALUE][:EFFECT]");
+    }
+    ObjectNode toleration = tolerations.addObject().put("key", parts.group(1)).put("operator", parts.group(2) == null ? "Exists" : "Equal");
+    if (parts.group(2) != null) {
+      toleration.put("value", parts.group(2));
+    }
+    if (parts.group(3) != null) {
+      toleration.put("effect", parts.group(3));
+    }
+  }
+
+  boolean isConfigured() {
+    return !nodeSelector.isEmpty() || !tolerations.isEmpty();
+  }
+
+  /** Throws if the fallback's pods would equal those of this template. */
+  void checkDiffersFrom(JsonNode template) {
+    if (isConfigured() && !differsFrom(template)) {
+      throw new InvalidSettingException(nodeSelector.isEmpty()
+          ? TOLERATIONS + " adds nothing to the executors' tolerations"
+          : NODE_SELECTOR + nodeSelector.fieldNames().next() + " does not change the executors' node selector");
+    }
+  }
+
+  /** Adds the fallback to a group of the fleet file, unless an edit of the group's template has made it redundant. */
+  void addTo(ObjectNode group) {
+    if (differsFrom(group.path("template"))) {
+      ObjectNode fallback = group.putArray("fallbacks").addObject().put("after", afterSeconds + "s");
+      fallback.set("node_selector", nodeSelector.deepCopy());
+      fallback.set("tolerations", tolerations.deepCopy());
+    }
+  }
+
+  private boolean differsFrom(JsonNode template) {
+    JsonNode spec = template.path("spec");
+    boolean differs = false;
+    for (String key : (Iterable<String>) nodeSelector::fieldNames) {
+      JsonNode current = spec.path("nodeSelector").path(key);
+      differs |= nodeSelector.get(key).isNull() ? !current.isMissingNode() : !current.equals(nodeSelector.get(key));
+    }
+    for (JsonNode toleration : tolerations) {
+      boolean isPresent = false;
+      for (JsonNode current : spec.path("tolerations")) {
+        isPresent |= current.equals(toleration);
+      }
+      differs |= !isPresent;
+    }
+    return differs;
+  }
+
+  /** Adds a line to the summary if the fleet switches to the fallback. */
+  static void report(FleetManager manager, Summary summary) {
+    AtomicLong switches = new AtomicLong();
+    manager.addNoticeListener(notice -> {
+      if (notice.path("diagnostic").asText().equals("fallback_in_use")) {
+        switches.incrementAndGet();
+      }
+    });
+    summary.add(() -> switches.get() == 0
+        ? List.of()
+        : List.of("fallback: new executors switched to the fallback nodes " + Summary.count(switches.get(), "time")));
+  }
+}

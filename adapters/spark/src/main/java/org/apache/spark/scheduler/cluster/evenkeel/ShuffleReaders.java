@@ -1,0 +1,79 @@
+package org.apache.spark.scheduler.cluster.evenkeel;
+
+import java.util.HashSet;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.spark.scheduler.ShuffleMapStage;
+import org.apache.spark.scheduler.Stage;
+import org.apache.spark.scheduler.Task;
+import org.apache.spark.scheduler.TaskInfo;
+import org.apache.spark.scheduler.TaskSchedulerImpl;
+import org.apache.spark.scheduler.TaskSetManager;
+import scala.Option;
+
+/** A snapshot of the running tasks: their executors, and the shuffles that they read. */
+final class ShuffleReaders {
+  /** The running tasks of one stage attempt. */
+  private static final class StageTasks {
+    final Set<Long> ids = new HashSet<>();
+    /** Null if unknown. */
+    Set<Integer> shuffles;
+  }
+
+  private final Set<StageTasks> stages = new HashSet<>();
+  private final Set<String> busyExecutors = new HashSet<>();
+
+  ShuffleReaders(TaskSchedulerImpl scheduler) {
+    synchronized (scheduler) {
+      RunningTasks.taskSets(scheduler.rootPool()).forEach(tasks -> add(scheduler, tasks));
+    }
+  }
+
+  /**
+   * Makes all tasks that start from now on look up the map outputs again, and returns the tasks that have started before.
+   *
+   * <p>An executor caches the locations until a task arrives with a higher epoch. Spark assigns the epoch when it submits a
+   * stage, so the stage's remaining tasks would fetch from the old locations, however late they start.
+   */
+  static ShuffleReaders redirect(TaskSchedulerImpl scheduler) {
+    synchronized (scheduler) {
+      scheduler.mapOutputTracker().incrementEpoch();
+      long epoch = scheduler.mapOutputTracker().getEpoch();
+      RunningTasks.taskSets(scheduler.rootPool()).filter(tasks -> !tasks.isZombie()).forEach(tasks -> {
+        for (Task<?> task : tasks.tasks()) {
+          task.epoch_$eq(epoch);
+        }
+      });
+      return new ShuffleReaders(scheduler);
+    }
+  }
+
+  private void add(TaskSchedulerImpl scheduler, TaskSetManager tasks) {
+    StageTasks stage = new StageTasks();
+    for (var entry : Scala.toList(tasks.taskInfos())) {
+      TaskInfo task = entry._2();
+      // This includes a task whose result the driver is still fetching from the executor.
+      if (task.running()) {
+        stage.ids.add(task.taskId());
+        busyExecutors.add(task.executorId());
+      }
+    }
+    // Another thread changes this map, so the lookup may miss. A stage's parents never change.
+    Option<Stage> found = scheduler.dagScheduler().stageIdToStage().get(tasks.stageId());
+    if (found.isDefined()) {
+      stage.shuffles = Scala.toList(found.get().parents()).stream()
+          .map(parent -> ((ShuffleMapStage) parent).shuffleDep().shuffleId()).collect(Collectors.toSet());
+    }
+    stages.add(stage);
+  }
+
+  boolean isBusy(String executor) {
+    return busyExecutors.contains(executor);
+  }
+
+  /** Returns the ids of the tasks that may read one of these shuffles. */
+  Set<Long> of(Set<Integer> shuffles) {
+    return stages.stream().filter(stage -> shuffles.stream().anyMatch(shuffle -> stage.shuffles == null || stage.shuffles.contains(shuffle)))
+        .flatMap(stage -> stage.ids.stream()).collect(Collectors.toSet());
+  }
+}
