@@ -3,7 +3,6 @@ package org.apache.spark.scheduler.cluster.evenkeel;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
-import org.apache.spark.util.Utils;
 
 /**
  * Prepares Spark's settings and the executors' pods for the {@link Decommissioner}. Without
@@ -33,7 +32,7 @@ final class DecommissionSetup {
 
   /** Holds all requests for executors until the setting is false. */
   static void configureExecutors(SparkContext sc, Requests requests) {
-    boolean isDynamic = Utils.isDynamicAllocationEnabled(sc.conf());
+    boolean isDynamic = sc.conf().getBoolean("spark.dynamicAllocation.enabled", false);
     requests.submit(() -> {
       while (isDynamic && sc.executorAllocationManager().isEmpty() && !sc.isStopped()) {
         Thread.sleep(5);

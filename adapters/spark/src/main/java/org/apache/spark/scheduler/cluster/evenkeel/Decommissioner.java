@@ -101,7 +101,10 @@ final class Decommissioner {
     for (Leaving executor : List.copyOf(leaving.values())) {
       // A disrupted executor may not have registered yet.
       if (!executors.isRegistered(executor.id) && (executor.state != null || executors.isLost(executor.id))) {
-        onRemoved(leaving.remove(executor.id));
+        leaving.remove(executor.id);
+        if (executor.state != null && !executor.isStopped) {
+          report(executor);
+        }
       }
     }
     if (!leaving.isEmpty()) {
@@ -172,6 +175,7 @@ final class Decommissioner {
         break;
       case STOP:
         executor.isStopped = true;
+        report(executor);
         // Spark tells the executor to exit, and reports the decommissioning's reason instead of this one.
         backend.doRemoveExecutor(executor.id, ExecutorKilled$.MODULE$);
         break;
@@ -179,10 +183,8 @@ final class Decommissioner {
     }
   }
 
-  private void onRemoved(Leaving executor) {
-    if (executor.state == null) {
-      return;
-    }
+  /** Logs and counts the outcome of a departure that has ended. */
+  private void report(Leaving executor) {
     Set<String> destinations = new TreeSet<>();
     executor.outputs.removeIf(output -> output.location().executorId().equals(executor.id));
     executor.outputs.forEach(output -> destinations.add(output.location().executorId()));
