@@ -38,6 +38,9 @@ TUNED_SPARK = {
     "storage.decommission.replicationReattemptInterval": "1s",
     "storage.cachedPeersTtl": 1000,
     "stage.ignoreDecommissionFetchFailure": "true",
+    # With the defaults, a task that fetches from a deleted pod can hang for two minutes.
+    "shuffle.io.connectionCreationTimeout": "5s",
+    "shuffle.io.connectionTimeout": "15s",
     "kubernetes.allocation.batch.delay": "101ms",
     "kubernetes.executor.eventProcessingInterval": "100ms",
     "kubernetes.executor.terminationGracePeriodSeconds": GRACE_SECONDS,  # newer versions overwrite the template's
