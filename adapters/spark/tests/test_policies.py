@@ -127,7 +127,8 @@ class Applications(skips.TestCase):
         for deletes_pods in ("true", "false"):
             app = self.start({"kubernetes.executor.deleteOnTermination": deletes_pods})
             self.replace_executor(app)
-            self.wait_for_log("Executor 1 has ended")
+            app.wait_until(lambda app=app: "1" not in app.kubelet.pods, "the removal of the pod")
+            app.sleep(2)
             self.driver.call("stop application")
             lines = re.findall(r"Evenkeel summary: (.*)", self.log())
             self.assertEqual([line.partition(":")[0] for line in lines], ["unscheduled", "starting", "registered", "executors lost"])
