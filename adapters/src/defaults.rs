@@ -125,6 +125,7 @@ pub fn group() -> GroupConfig {
         fallbacks_when_queued: false,
         minimum: None,
         more_memory: None,
+        more_memory_for_all: false,
         more_disk: None,
         price: None,
         pool: false,

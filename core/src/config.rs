@@ -391,6 +391,10 @@ pub struct GroupConfig {
     /// template's limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub more_memory: Option<ResourceIncrease>,
+    /// Whether `more_memory` applies to all of the group's executors, whatever their template
+    /// (MORE). Running executors are then resized in place (SIZE).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub more_memory_for_all: bool,
     /// Disk increase for new executors after one exceeds its own disk limit (MORE). `None` keeps
     /// the template's limits.
     #[serde(default, skip_serializing_if = "Option::is_none")]

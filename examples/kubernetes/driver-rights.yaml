@@ -26,7 +26,7 @@ rules:
   resources: [persistentvolumeclaims]     # only if a group has `claims`
   verbs: [list, create, get, delete]
 - apiGroups: [""]
-  resources: [pods/resize]                # only if a group has `resize`
+  resources: [pods/resize]                # only for `resize` and `more_memory_for_all`
   verbs: [patch]
 - apiGroups: [""]
   resources: [pods/log]                   # only for executor logs in `evenkeel logs` and the dashboard

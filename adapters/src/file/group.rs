@@ -71,6 +71,8 @@ keys! {
         minimum_timeout: Option<Duration> | "GANG" | "a duration, not 0" | "implied `10m`" | "5m",
         /// Gives new executors more memory after an `oom_killed` failure.
         more_memory: Option<MoreKeys> | "MORE" | "a map" | "what the template says" | "",
+        /// Whether that size also applies to other templates, and in place to running executors.
+        more_memory_for_all: bool => more_memory_for_all | "MORE" | "SWITCH" | "`false`" | "true",
         /// Gives new executors more disk after an `own_disk_limit` failure.
         more_disk: Option<MoreKeys> | "MORE" | "a map" | "what the template says" | "",
         /// Cost per executor-hour, in any currency. With 0, only time is counted.

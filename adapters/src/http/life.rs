@@ -155,6 +155,12 @@ struct Executor {
     counting: bool,
     /// The rule under which the executor is being released or was deleted.
     leaves_by: Option<&'static str>,
+    /// The executor's memory limit in bytes. Omitted unless its group has `more_memory` or `resize`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    memory: Option<u64>,
+    /// Whether the executor is being resized because of `more_memory_for_all`. Omitted if not.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    resizing: Option<bool>,
     /// The user who hired the executor from a pool.
     #[serde(skip_serializing_if = "Option::is_none")]
     hired_by: Option<String>,
@@ -188,6 +194,8 @@ pub(super) async fn all(State(api): State<Api>) -> Result<Json<Executors>, Probl
             registered: executor.is_registered(),
             counting: executor.counts(),
             leaves_by: executor.leaves_by().map(Why::rule),
+            memory: executor.memory().or(executor.grant().memory),
+            resizing: executor.is_resizing().then_some(true),
             hired_by: api.pool.read(|pool| Some(pool.hirer(id)?.to_string())),
             waiting_for_pool: waiting.contains(&id).then_some(true),
         })

@@ -584,7 +584,8 @@ impl Handle {
         self.send_input(Input::from(EngineReport::Drained(executor)))
     }
 
-    /// Reports a metric for an executor: `memory` (in bytes, used by `resize`), `tasks` (the number
+    /// Reports a metric for an executor: `memory` (in bytes, used by `resize`), `oom_kills` (the
+    /// number of its processes killed so far, used by `more_memory_for_all`), `tasks` (the number
     /// completed so far), or a metric named in the group's `roll.policy`. Other metrics are
     /// ignored.
     ///

@@ -24,6 +24,7 @@ impl Snapshot {
         let ids = self.ids_where(|executor| affected.contains(&executor.group));
         let derived = self.reducer(before).collect_index_keys(ids.into_iter());
         self.reducer(now).reindex_all(derived);
+        self.reducer(now).sync_min_memory();
         // NEXT: compare executors with their groups' new fallback templates.
         let differs = |group: &&Group| {
             let (before, now) = (before.group(group), now.group(group));

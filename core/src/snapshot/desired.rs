@@ -289,7 +289,7 @@ impl Reducer<'_> {
         }
     }
 
-    /// Applies a metric that the engine reported. The value is stored only if ROLL or SIZE uses it.
+    /// Applies a metric that the engine reported. The value is stored only if a rule uses it.
     pub(super) fn apply_metric(&mut self, id: ExecutorId, name: &Name, value: i64) {
         let Some(executor) = self.executors.get(&id) else {
             // Buffer the metric: whether it is needed depends on the group, which is not known yet.
@@ -301,6 +301,9 @@ impl Reducer<'_> {
             return;
         };
         let group = self.config.group(&executor.group);
+        if &**name == Extra::OOM_KILLS && group.more_memory_for_all {
+            return self.apply_oom_kills(id, name, value);
+        }
         let policy = match &group.roll.policy {
             RollPolicy::Highest(metric) | RollPolicy::Outlier(metric) => Some(metric),
             RollPolicy::LowestId | RollPolicy::Oldest => None,

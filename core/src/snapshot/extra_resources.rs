@@ -12,7 +12,8 @@ use crate::{
 use serde::{Deserialize, Serialize};
 
 /// The extra resources for a group's new executors. They apply only to the template with this hash,
-/// so a new template starts at its own size.
+/// so a new template starts at its own size. With `more_memory_for_all`, the memory applies to every
+/// template.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ExtraResources {
     template: u64,
@@ -40,25 +41,38 @@ impl ExtraResources {
     /// Returns the extra resources for a new executor created from `template`.
     pub fn grant(&self, group_config: &GroupConfig, template: u64) -> Grant {
         if template != self.template {
-            return Grant::default();
+            return Grant {
+                memory: self.memory_for_all(group_config),
+                disk: None,
+            };
         }
         Grant {
-            memory: (self.grant.memory.zip(group_config.more_memory))
-                .map(|(memory, more)| memory.min(more.max)),
+            memory: self.memory(group_config),
             disk: self.grant.disk.filter(|_| group_config.more_disk.is_some()),
         }
     }
 
+    fn memory(&self, group_config: &GroupConfig) -> Option<u64> {
+        Some(self.grant.memory?.min(group_config.more_memory?.max))
+    }
+
+    /// Returns the memory limit that every executor of the group needs, if there is one.
+    pub fn memory_for_all(&self, group_config: &GroupConfig) -> Option<u64> {
+        (self.memory(group_config)).filter(|_| group_config.more_memory_for_all)
+    }
+
     /// Raises the extra resources for `template` to at least `grant`.
-    fn raise(&mut self, template: u64, grant: Grant) {
+    fn raise(&mut self, group_config: &GroupConfig, template: u64, grant: Grant) {
         if template != self.template {
-            *self = Self {
-                template,
-                grant: Grant::default(),
-            };
+            let grant = self.grant(group_config, template);
+            *self = Self { template, grant };
         }
-        self.grant.memory = self.grant.memory.max(grant.memory);
+        self.raise_memory(grant.memory);
         self.grant.disk = self.grant.disk.max(grant.disk);
+    }
+
+    fn raise_memory(&mut self, memory: Option<u64>) {
+        self.grant.memory = self.grant.memory.max(memory);
     }
 }
 
@@ -126,7 +140,9 @@ impl<S: Scope> Reducer<'_, S> {
         };
         let newest = state.spec.as_ref().map(|spec| spec.template);
         if grant != Grant::default() && newest == Some(executor.template) {
-            state.extra_resources.raise(executor.template, grant);
+            (state.extra_resources).raise(group_config, executor.template, grant);
+        } else if group_config.more_memory_for_all && newest.is_some() {
+            state.extra_resources.raise_memory(grant.memory);
         }
     }
 }
@@ -145,7 +161,7 @@ impl Snapshot {
     }
 
     /// LIVE-2: restores that per-group state from an earlier incarnation's checkpoint.
-    pub(super) fn restore_groups(&mut self, memory: &Checkpoint) {
+    pub(super) fn restore_groups(&mut self, config: &Config, memory: &Checkpoint) {
         self.restore_usage(memory);
         for (group, memory) in &memory.groups {
             if memory.largest > 0 {
@@ -160,7 +176,11 @@ impl Snapshot {
             if !unwanted {
                 let state = self.state.groups.get_or_new(group);
                 if memory.grant != Grant::default() {
-                    state.extra_resources.raise(memory.template, memory.grant);
+                    (state.extra_resources).raise(
+                        config.group(group),
+                        memory.template,
+                        memory.grant,
+                    );
                 }
                 state.gang = Gang::restore(self.state.now, memory);
             }

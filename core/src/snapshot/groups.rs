@@ -289,6 +289,9 @@ pub(crate) struct GroupState {
     /// Extra memory and disk for new executors (MORE).
     #[serde(rename = "more")]
     pub extra_resources: ExtraResources,
+    /// SIZE: the `min_memory` that the group's executors were last given.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub min_memory: Option<u64>,
     /// Accumulated executor time and cost (COST).
     pub used: UsageMeter,
 }

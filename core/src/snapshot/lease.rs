@@ -153,7 +153,7 @@ impl Reducer<'_> {
             let startup = &mut self.groups.get_or_new(group).startup;
             startup.backoff = Some(Backoff::restore(now, backoff));
         }
-        self.restore_groups(memory);
+        self.snapshot.restore_groups(self.config, memory);
         // If the fleet is suspended as idle here but not in the checkpoint, use empty saved
         // targets, so that any nonzero target resumes it.
         let wake_targets = self.idle_state.asleep.then(BTreeMap::new);

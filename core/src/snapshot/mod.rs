@@ -33,6 +33,7 @@ mod lease;
 pub(crate) mod limiter;
 mod list;
 mod matching;
+mod min_memory;
 mod nodes;
 mod observe;
 mod orphans;
@@ -302,6 +303,9 @@ impl Snapshot {
         reducer.advance(at);
         change(&mut reducer);
         reducer.sync_active_templates();
+        if config.every_group().any(|group| group.more_memory_for_all) {
+            reducer.sync_min_memory();
+        }
     }
 
     fn reducer<'a>(&'a mut self, config: &'a Config) -> Reducer<'a> {
@@ -748,6 +752,13 @@ impl ExecutorState<'_> {
     #[must_use]
     pub fn memory(&self) -> Option<u64> {
         Some(self.executor.extra.as_deref()?.memory?.limit)
+    }
+
+    /// Returns whether the executor is still being resized to its group's size, with
+    /// `more_memory_for_all` (SIZE). Returns `false` once the resize is refused or infeasible.
+    #[must_use]
+    pub fn is_resizing(&self) -> bool {
+        self.executor.is_below_min_memory()
     }
 
     /// Returns whether the controller has an open write on the executor (SEE-5).

@@ -360,6 +360,10 @@ impl<S: Scope> Reducer<'_, S> {
         }
         store_details(now, executor, view);
         store_extra(self.config, executor, view);
+        if first && self.config.group(&executor.group).more_memory_for_all {
+            let state = self.groups.get(&executor.group);
+            executor.set_min_memory(state.and_then(|state| state.min_memory));
+        }
         if executor.is_in_service(self.config) {
             executor.observe_worker(now, view.worker);
         }

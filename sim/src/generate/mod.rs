@@ -162,6 +162,10 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
         config::generate_fallbacks_and_gangs(&mut spot_rng, &mut case);
     }
     config::generate_for_rare_faults(&mut rare_rng, &mut case.config, &kinds);
+    let mut memory_rng = Generator::named_stream(seed, "more_memory_for_all");
+    for group in case.config.groups.values_mut() {
+        group.more_memory_for_all = group.more_memory.is_some() && memory_rng.percent(40);
+    }
     let mut queue_rng = Generator::named_stream(seed, QUEUE_STREAM);
     if *mix == Mix::Swarm && queue_rng.percent(4) {
         kinds.push(Kind::Queue);

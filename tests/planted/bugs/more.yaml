@@ -26,3 +26,30 @@ more-forgotten-at-a-crash:
     - file: core/src/snapshot/extra_resources.rs
       text: if !unwanted {
       becomes: if !unwanted && !PLANTED {
+
+running-executors-stay-small:
+  rule: MORE
+  what: with more_memory_for_all, running executors are not resized
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/record/resize.rs
+      text: by_usage.max(extra.min_memory)?
+      becomes: by_usage.max(extra.min_memory.filter(|_| !PLANTED))?
+
+new-template-starts-small:
+  rule: MORE
+  what: with more_memory_for_all, a new template resets the size
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/extra_resources.rs
+      text: "memory: self.memory_for_all(group_config),"
+      becomes: "memory: self.memory_for_all(group_config).filter(|_| !PLANTED),"
+
+repeated-oom-report-counts:
+  rule: MORE
+  what: a repeated report of the same oom_kills raises the size again
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/min_memory.rs
+      text: if count > executor.metric(name).unwrap_or(0) {
+      becomes: if count > executor.metric(name).filter(|_| !PLANTED).unwrap_or(0) {

@@ -6,16 +6,8 @@ nobody-given-more:
   found-by: [scenarios]
   edits:
     - file: core/src/snapshot/record/resize.rs
-      text: |-
-        if !self.is_running() || self.is_leaving() {
-            return None;
-        }
-        if used
-      becomes: |-
-        if !self.is_running() || self.is_leaving() || PLANTED {
-            return None;
-        }
-        if used
+      text: (self.is_running() && !self.is_leaving()).then_some((extra, memory))
+      becomes: (self.is_running() && !self.is_leaving() && !PLANTED).then_some((extra, memory))
 
 resize-repeated:
   rule: SIZE

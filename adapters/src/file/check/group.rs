@@ -260,6 +260,11 @@ fn check_resource_increases(
             keys,
             diagnostics,
         );
+    } else if group.more_memory_for_all {
+        diagnostics.error(
+            path.then("more_memory_for_all"),
+            "requires more_memory; set it to a map such as {max: 16Gi}",
+        );
     }
     let has_limit = |template: &Value| {
         let spec = template["spec"].to_string();

@@ -341,6 +341,7 @@ fn check_pod_only_keys(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Di
         ("fallbacks", !group.fallbacks.is_empty()),
         ("node_selector", !group.node_selector.is_empty()),
         ("tolerations", !group.tolerations.is_empty()),
+        ("more_memory_for_all", group.more_memory_for_all),
         ("more_disk", group.more_disk.is_some()),
         ("inject_env", !group.inject_env),
     ];

@@ -148,7 +148,7 @@ fn minimal_doc(key: &Key) -> Doc {
     let needs: &[(&str, &str)] = match key.path.split('.').collect::<Vec<_>>()[..] {
         ["groups", _, "claims", ..] => &[("claims.size", "10Gi")],
         ["groups", _, "resize", ..] => &[("resize", "{}"), ("resources.memory", "4Gi")],
-        ["groups", _, "more_memory", ..] => {
+        ["groups", _, "more_memory" | "more_memory_for_all", ..] => {
             &[("more_memory.max", "8Gi"), ("resources.memory", "4Gi")]
         }
         ["groups", _, "more_disk", ..] => &[("more_disk.max", "8Gi")],

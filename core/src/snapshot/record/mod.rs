@@ -137,6 +137,9 @@ pub(crate) struct Extra {
     pub no_resize: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resize_backoff: Option<resize::ResizeBackoff>,
+    /// SIZE: the memory limit that all of the group's executors need, in bytes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub min_memory: Option<u64>,
     /// The claims that the pod uses or will use.
     pub claims: Vec<Name>,
     /// MORE: the extra resources that the executor is created with, beyond its template.
@@ -305,6 +308,9 @@ impl Executor {
 impl Extra {
     /// The metric that SIZE uses: memory usage in bytes.
     pub const MEMORY: &str = "memory";
+    /// The metric that MORE uses: how many of the executor's processes were killed for exceeding its
+    /// memory limit.
+    pub const OOM_KILLS: &str = "oom_kills";
     /// The metric that ROLL compares with `min_tasks`.
     pub const TASKS: &str = "tasks";
 }

@@ -1,7 +1,11 @@
 //! SIZE: decides when an executor's memory limit is raised in place.
 
 use super::{Executor, Extra, Write, WriteKind};
-use crate::{config::Config, types::Time};
+use crate::{
+    config::{Config, Resize},
+    input::MemoryView,
+    types::Time,
+};
 use serde::{Deserialize, Serialize};
 
 /// The backoff of a failed resize, kept while the executor needs no resize.
@@ -14,21 +18,32 @@ pub(crate) struct ResizeBackoff {
 impl Executor {
     /// SIZE: returns the new memory limit in bytes if the executor needs a resize.
     pub fn resize_due(&self, config: &Config) -> Option<u64> {
-        let resize = config.group(&self.group).resize?;
+        let (extra, memory) = self.resizable()?;
+        let by_usage = config.group(&self.group).resize.and_then(|resize| {
+            let used = u128::try_from(*extra.metrics.get(Extra::MEMORY)?).ok()?;
+            limit_for_usage(resize, used, memory.limit.into())
+        });
+        let new_limit = by_usage.max(extra.min_memory)?;
+        (new_limit > memory.asked.max(memory.limit)).then_some(new_limit)
+    }
+
+    /// Returns the executor's memory state, unless it cannot be resized.
+    fn resizable(&self) -> Option<(&Extra, MemoryView)> {
         let extra = self.extra.as_deref().filter(|extra| !extra.no_resize)?;
         let memory = extra.memory.filter(|memory| !memory.infeasible)?;
-        let used = u128::try_from(*extra.metrics.get(Extra::MEMORY)?).ok()?;
-        let limit = u128::from(memory.limit);
-        if !self.is_running() || self.is_leaving() {
-            return None;
+        (self.is_running() && !self.is_leaving()).then_some((extra, memory))
+    }
+
+    /// SIZE: returns whether the executor has less memory than its group needs, and can be resized.
+    pub fn is_below_min_memory(&self) -> bool {
+        (self.resizable()).is_some_and(|(extra, memory)| extra.min_memory > Some(memory.limit))
+    }
+
+    /// SIZE: sets the memory limit that the executor needs, regardless of its own usage.
+    pub fn set_min_memory(&mut self, limit: Option<u64>) {
+        if self.extra.as_deref().and_then(|extra| extra.min_memory) != limit {
+            self.with_extra(|extra| extra.min_memory = limit);
         }
-        if used * 100 <= limit * u128::from(resize.threshold) {
-            return None;
-        }
-        let new_limit = limit * (100 + u128::from(resize.percent)) / 100;
-        let new_limit = u64::try_from(new_limit).unwrap_or(u64::MAX);
-        let new_limit = new_limit.min(resize.max.unwrap_or(u64::MAX));
-        (new_limit > memory.asked.max(memory.limit)).then_some(new_limit)
     }
 
     /// SIZE: suspends the retry of a resize that is no longer needed, and resumes it when one is
@@ -59,4 +74,14 @@ impl Executor {
             _ => {}
         }
     }
+}
+
+/// Returns the next memory limit if `used` exceeds the threshold of `limit`.
+fn limit_for_usage(resize: Resize, used: u128, limit: u128) -> Option<u64> {
+    if used * 100 <= limit * u128::from(resize.threshold) {
+        return None;
+    }
+    let new_limit = limit * (100 + u128::from(resize.percent)) / 100;
+    let new_limit = u64::try_from(new_limit).unwrap_or(u64::MAX);
+    Some(new_limit.min(resize.max.unwrap_or(u64::MAX)))
 }

@@ -1,0 +1,16 @@
+scenario: with more_memory_for_all, no executor is resized after the target was 0
+about: MORE, SIZE
+groups: {default: {target: 2, resources: {memory: 1Gi}, more_memory: {factor: 2, max: 8Gi}, more_memory_for_all: true}}
+steps:
+- expect: {create: [1, 2]}
+- pods: {1: running, 2: running}
+- engine: {registered: [1, 2]}
+- replies: {resize: server_error}
+- pods: {1: {failed: {exit_code: 137, reason: OOMKilled}}}
+- expect: {lose: {1: oom_killed}, delete: [1], create: [3], more_memory: {3: 2Gi}, resize: {2: 2Gi}}
+- pods: {3: running}
+- engine: {registered: [3]}
+- target: {default: 0}
+- replies: {resize: ok}
+- advance: 10m
+- expect_within: {resize: {}}
