@@ -18,6 +18,7 @@ export SPARK_HOME=$PWD/target/spark-4.0.2
     grep -v "$timed_tests" | xargs -P 2 -I{} python3 -m unittest test_spark.Short.{}
   retry_once python3 -m unittest -k "$timed_tests" test_spark.Short
   python3 -m unittest test_differential
+  python3 -m unittest test_memory.Growth.test_heap_and_limit_grow_independently
 )
 
 python3 adapters/spark/tests/suites/run.py target/spark-suites \

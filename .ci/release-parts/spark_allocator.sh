@@ -13,10 +13,11 @@ allocator_tests() {
   local up=$PWD/tests/node/up.sh first_seed=$((RANDOM * 10))
   (
     cd adapters/spark/tests &&
-      python3 -m unittest -v test_allocator.Links test_allocator.Simulated test_child_process test_policies test_same_pods &&
+      python3 -m unittest -v test_allocator.Links test_allocator.Simulated test_child_process test_memory test_policies test_same_pods &&
       DIFFERENTIAL_SEEDS=$first_seed..$((first_seed + 10)) python3 -m unittest -v test_differential &&
       { [[ $1 != 4.0.* ]] || python3 -m unittest -v test_heap; } &&
       "$up" python3 -m unittest -v test_allocator.RealExecutors &&
+      "$up" python3 -m unittest -v test_memory_on_node &&
       "$up" python3 -m unittest -v test_cluster_mode.Short &&
       "$up" python3 -m unittest -v test_cluster_mode.Decommissioning &&
       env -u EVENKEEL_BIN EVENKEEL_JAR="$2" "$up" python3 -m unittest -v test_cluster_mode.Long

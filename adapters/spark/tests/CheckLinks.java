@@ -64,7 +64,7 @@ public final class CheckLinks extends ClassVisitor {
   }
 
   private void check(boolean isStatic, String owner, String name, String descriptor) {
-    if (owner.contains("/evenkeel/")) {
+    if (owner.contains("/evenkeel/") && !owner.startsWith("[")) {
       if (seen.add(owner)) {
         queue.add(owner);
       }

@@ -1,16 +1,24 @@
 package org.apache.spark.scheduler.cluster.evenkeel;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.net.SocketException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
+import org.apache.spark.ExceptionFailure;
 import org.apache.spark.SparkConf;
+import org.apache.spark.SparkException;
 import org.apache.spark.scheduler.ExecutorExited;
 import org.apache.spark.scheduler.ExecutorLossReason;
+import org.apache.spark.scheduler.cluster.evenkeel.ProfileMemory.Shortage;
 import org.apache.spark.util.ManualClock;
+import scala.collection.immutable.Nil$;
 
 /** Unit tests of the allocator's policies, which need no SparkContext. Each method whose name starts with "test" is one. */
 public final class PolicyChecks {
@@ -77,6 +85,56 @@ public final class PolicyChecks {
     }
     assertContains(false, "OOM", loss(EVICTION).reasonForAllocator(3, 3).message());
     assertContains(true, "OOM", loss(EVICTION).reasonForAllocator(4, 3).message());
+  }
+
+  static void testLossesForLackOfMemoryAreRecognized() {
+    assertEquals(Shortage.HEAP, loss(crash(52, "")).shortage());
+    assertEquals(Shortage.HEAP, loss(crash(3, "Terminating due to java.lang.OutOfMemoryError: Java heap space")).shortage());
+    assertEquals(Shortage.HEAP, loss("'cause': 'oom_killed', 'evidence': {'exit_code': 52}").shortage());
+    assertEquals(Shortage.CONTAINER, loss("'cause': 'oom_killed', 'evidence': {'exit_code': 137}").shortage());
+    for (String notice : List.of(crash(3, "bad input"), crash(137, ""), EVICTION)) {
+      assertEquals(null, loss(notice).shortage());
+    }
+  }
+
+  static void testTaskFailuresForLackOfMemoryAreRecognized() {
+    assertEquals(Shortage.HEAP, shortage(new RuntimeException("write failed", new OutOfMemoryError("Java heap space"))));
+    assertEquals(Shortage.CONTAINER, shortage(new SparkException("Python worker exited unexpectedly (crashed)")));
+    assertEquals(Shortage.CONTAINER, shortage(connectionReset("org.apache.spark.api.python.PythonRunner$$anon$3")));
+    assertEquals(null, shortage(connectionReset("com.example.StorageClient")));
+    assertEquals(null, shortage(new IllegalArgumentException("cannot parse: java.lang.OutOfMemoryError")));
+  }
+
+  static void testMaxMemoryMustBeASizeThatHoldsThePod() {
+    for (String value : List.of("lots", "0", "-1g", "1.5g", "895")) {
+      String error = "";
+      try {
+        new ProfileMemory(conf(ProfileMemory.MAX_MEMORY, value)).configure(0, group());
+      } catch (IllegalArgumentException e) {
+        error = e.getMessage();
+      }
+      assertContains(true, ProfileMemory.MAX_MEMORY, error);
+    }
+    // Another profile keeps its size, and without the setting the group is unchanged.
+    ObjectNode other = new ProfileMemory(conf(ProfileMemory.MAX_MEMORY, "895")).configure(1, group());
+    assertEquals("896Mi", other.at("/more_memory/max").asText());
+    assertEquals(group(), new ProfileMemory(conf()).configure(0, group()));
+  }
+
+  static void testSuggestedSettingsGiveTheGrownSize() {
+    SparkConf conf = conf(ProfileMemory.MAX_MEMORY, "4g").set("spark.memory.offHeap.enabled", "true").set("spark.memory.offHeap.size", "100m");
+    ProfileMemory memory = new ProfileMemory(conf);
+    memory.configure(0, group());
+    MemorySize small = memory.configured(0);
+    assertEquals(Map.of(), memory.suggestedSettings());
+    // Two failures at one size are one increase.
+    for (Shortage shortage : List.of(Shortage.CONTAINER, Shortage.CONTAINER, Shortage.HEAP, Shortage.HEAP)) {
+      assertEquals(true, memory.grow(0, small, shortage));
+    }
+    assertEquals(Map.of("spark.executor.memory", "768m", "spark.executor.memoryOverhead", "732m"), memory.suggestedSettings());
+    JsonNode spec = memory.configure(0, group()).at("/template/spec");
+    assertEquals("1600Mi", spec.at("/containers/1/resources/limits/memory").asText());
+    assertEquals("1728Mi", spec.at("/resources/limits/memory").asText());
   }
 
   static void testOutputIsRedacted() {
@@ -257,6 +315,23 @@ public final class PolicyChecks {
 
   private static ExecutorLoss loss(String fields) {
     return new ExecutorLoss(json(fields), null, true, new Redactor(conf()));
+  }
+
+  private static Shortage shortage(Throwable error) {
+    return TaskResults.classify(Scala.construct(ExceptionFailure.class, error, Nil$.MODULE$), false);
+  }
+
+  private static Throwable connectionReset(String reader) {
+    Throwable error = new SocketException("Connection reset");
+    error.setStackTrace(Stream.of("java.io.DataInputStream", reader, "org.apache.spark.api.python.BasePythonRunner")
+        .map(name -> new StackTraceElement(name, "read", null, 1)).toArray(StackTraceElement[]::new));
+    return error;
+  }
+
+  /** Returns a group whose pod has a sidecar and a pod-level limit. */
+  private static ObjectNode group() {
+    return (ObjectNode) json("'template': {'spec': {'resources': {'limits': {'memory': '1Gi'}}, 'containers': [{'name': 'sidecar'}, {"
+        + "'env': [{'name': 'SPARK_EXECUTOR_MEMORY', 'value': '512m'}], 'resources': {'limits': {'memory': '896Mi'}}}]}}");
   }
 
   private static boolean isCharged(ExecutorLossReason reason) {

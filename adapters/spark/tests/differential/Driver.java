@@ -56,7 +56,7 @@ public final class Driver extends SparkListener {
     return scala.collection.immutable.Map$.MODULE$.empty();
   }
 
-  private void execute(JsonNode command) {
+  private void execute(JsonNode command) throws ReflectiveOperationException {
     String subject = command.path(1).asText();
     switch (command.get(0).asText()) {
       case "start application":
@@ -94,6 +94,10 @@ public final class Driver extends SparkListener {
         break;
       case "finish task":
         executors.get(subject).finish(command.get(2).asLong());
+        break;
+      case "fail task":
+        executors.get(subject).fail(command.get(2).asLong(),
+            (Throwable) Class.forName(command.get(3).asText()).getConstructor(String.class).newInstance(command.get(4).asText()));
         break;
       default:
         throw new IllegalArgumentException("unknown command " + command);

@@ -2,6 +2,7 @@ import java.lang.reflect.Constructor;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.spark.ExceptionFailure;
 import org.apache.spark.Heartbeat;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.TaskState;
@@ -71,6 +72,11 @@ final class HostedExecutor implements RpcEndpoint {
     SerializerInstance serializer = SparkEnv.get().closureSerializer().newInstance();
     DirectTaskResult result = new DirectTaskResult(serializer.serialize(1L, ANY), EMPTY, new long[0]);
     report(tasks.remove(task), TaskState.FINISHED(), serializer.serialize(result, ANY));
+  }
+
+  void fail(long task, Throwable error) {
+    SerializerInstance serializer = SparkEnv.get().closureSerializer().newInstance();
+    report(tasks.remove(task), TaskState.FAILED(), serializer.serialize(new ExceptionFailure(error, EMPTY), ANY));
   }
 
   @Override

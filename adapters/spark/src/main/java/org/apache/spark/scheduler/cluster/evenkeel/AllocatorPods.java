@@ -26,6 +26,7 @@ final class AllocatorPods implements ExecutorProvider {
   /** After this time, Evenkeel stops waiting for a write in any case (SEE-5). */
   private static final int MAX_REQUEST_TIMEOUT_MS = 300_000;
 
+  final ProfileMemory memory;
   private final SparkConf conf;
   private final PodTemplate.Builder templates;
   private final PodTemplate defaultTemplate;
@@ -45,6 +46,7 @@ final class AllocatorPods implements ExecutorProvider {
     }
     this.conf = conf;
     this.templates = templates;
+    this.memory = new ProfileMemory(conf);
     this.policies = new Policies(conf);
     this.isPollingEnabled = conf.getBoolean("spark.kubernetes.executor.enableApiPolling", true);
     ResourceProfile defaultProfile = ResourceProfile$.MODULE$.getOrCreateDefaultProfile(conf);
@@ -184,7 +186,7 @@ final class AllocatorPods implements ExecutorProvider {
     } else {
       built.put(profile, templates.build(profile));
     }
-    return group(built.get(profile));
+    return memory.configure(profile.id(), group(built.get(profile)));
   }
 
   /** Rebuilds the pods of all profiles, and returns whether any has changed. */
@@ -228,7 +230,7 @@ final class AllocatorPods implements ExecutorProvider {
 
   /** Returns the default profile's group, from the template that has already been built. */
   ObjectNode defaultGroup() {
-    return group(defaultTemplate);
+    return memory.configure(Groups.DEFAULT_PROFILE, group(defaultTemplate));
   }
 
   private ObjectNode group(PodTemplate template) {

@@ -7,6 +7,7 @@ import org.apache.spark.executor.ExecutorExitCode;
 import org.apache.spark.scheduler.ExecutorExited;
 import org.apache.spark.scheduler.ExecutorKilled$;
 import org.apache.spark.scheduler.ExecutorLossReason;
+import org.apache.spark.scheduler.cluster.evenkeel.ProfileMemory.Shortage;
 import org.apache.spark.util.SparkExitCode;
 
 /** Translates a {@code lost} notice for Spark. docs/causes.md lists the causes and ends that this class refers to. */
@@ -29,6 +30,8 @@ final class ExecutorLoss {
   private static final Set<Integer> NODE_FAILURE_CODES = Set.of(ExecutorExitCode.DISK_STORE_FAILED_TO_CREATE_DIR(),
       ExecutorExitCode.HEARTBEAT_FAILURE(), 58);
   private static final int SIGKILL_CODE = 137;
+  /** The exit code of a JVM with -XX:+ExitOnOutOfMemoryError. */
+  private static final int EXIT_ON_OOM_CODE = 3;
   private static final String POSSIBLE_OOM = " (SIGKILL, possible container OOM)";
 
   /** Approximate maximum length of the log tail in a notice. */
@@ -58,6 +61,9 @@ final class ExecutorLoss {
   final Duration runTime;
   private final int exitCode;
   private final String end;
+  /** What {@link MemoryGrowth} has decided, or null. */
+  private String shortageMessage;
+  private boolean isRescued;
 
   /** {@code startNotice} is the executor's {@code started} notice, or null if it never ran. */
   ExecutorLoss(JsonNode notice, JsonNode startNotice, boolean hadRegistered, Redactor redactor) {
@@ -121,6 +127,29 @@ final class ExecutorLoss {
     return (tail.length() < MAX_LOG_TAIL || newline < 0 ? tail : tail.substring(newline)).strip();
   }
 
+  /** Returns the memory that the executor ran out of, or null if it ended for another reason. */
+  Shortage shortage() {
+    if (!isFailure) {
+      return null;
+    }
+    // Check the exit code first: the cause is also oom_killed if the kernel has killed a Python worker at some earlier time.
+    if (exitCode == SparkExitCode.OOM() || (exitCode == EXIT_ON_OOM_CODE && output.contains("Terminating due to java.lang.OutOfMemoryError"))) {
+      return Shortage.HEAP;
+    }
+    return cause.equals("oom_killed") ? Shortage.CONTAINER : null;
+  }
+
+  /** Adds the message to the loss reason. If {@code isRescued}, the executor's tasks are retried on a larger one. */
+  void explainShortage(String message, boolean isRescued) {
+    this.shortageMessage = message;
+    this.isRescued = isRescued;
+  }
+
+  /** Returns whether the loss counts against neither the tasks nor the application, because executors can still grow. */
+  boolean isRescued() {
+    return isRescued;
+  }
+
   /** Returns the description and the last output. This text must not reach Spark's Kubernetes backend. */
   String withOutput() {
     return output.isEmpty() ? description : description + "; last output: " + output;
@@ -136,6 +165,10 @@ final class ExecutorLoss {
    * one of the executor's tasks has had, including this one.
    */
   ExecutorLossReason reasonForAllocator(int nodeLosses, int maxFreeRetries) {
+    if (shortageMessage != null) {
+      // The description contains "OOM", so Spark's recovery mode starts only once executors can grow no further.
+      return reason(!isRescued, isRescued ? shortageMessage : shortageMessage + ": " + description);
+    }
     if (!isNodeLoss) {
       return reason(!isExternal, description);
     }

@@ -41,6 +41,7 @@ final class ExecutorTracker {
   private final Redactor redactor;
   private final RunningTasks tasks;
   private final LossLog lossLog;
+  private volatile BiConsumer<String, ExecutorLoss> lossInspector = (id, loss) -> {};
   /** The {@code started} notice of each executor, keyed by executor number, which is the executor's id in Spark. */
   private final Map<String, JsonNode> startNotices = new ConcurrentHashMap<>();
   /** The profile id of each executor that has registered and has not been reported lost. */
@@ -70,6 +71,11 @@ final class ExecutorTracker {
   /** Replaces the handler for executors that the cluster is removing. The default one drains them immediately. */
   void setDisruptionHandler(Consumer<String> handler) {
     onDisrupted = handler;
+  }
+
+  /** Sets a function that gets each loss before Spark does, while the executor's tasks are still known. */
+  void setLossInspector(BiConsumer<String, ExecutorLoss> inspector) {
+    lossInspector = inspector;
   }
 
   boolean isRegistered(String id) {
@@ -239,6 +245,7 @@ final class ExecutorTracker {
     if (!isNew) {
       return; // The executor was removed after it disconnected, or a restarted Evenkeel has repeated the notice.
     }
+    lossInspector.accept(id, loss);
     if (isRegistered(id)) {
       lossLog.onRemoved(id, loss);
       remove.accept(id, policies.isAllocator

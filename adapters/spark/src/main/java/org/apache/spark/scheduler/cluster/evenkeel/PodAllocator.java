@@ -50,6 +50,9 @@ public final class PodAllocator {
   private final Kubeconfig kubeconfig;
   private final AllocatorPods pods;
   private final FleetManager manager;
+  private final TargetFloors targetFloors;
+  /** Null unless executors may grow. */
+  private volatile MemoryGrowth memoryGrowth;
   private final boolean usesClaims;
   private volatile SparkContext sc;
   private volatile ExecutorTracker executors;
@@ -99,6 +102,7 @@ public final class PodAllocator {
       throw e;
     }
     manager = started;
+    targetFloors = new TargetFloors(manager);
     // Spark reads these settings right after it has constructed the allocator, so the decision to hand over cannot wait
     // until start(). Without pod snapshots, Spark's lifecycle manager neither deletes pods nor reports losses.
     conf.set(WATCHER, "false").set(POLLING, "false");
@@ -136,6 +140,9 @@ public final class PodAllocator {
     executors.setDisruptionHandler(new PodDisruptions(conf, executors, manager.timer, this::readPod)::onDisrupted);
     failureLimit.attach(sc);
     PodRefresher.start(conf, pods, manager);
+    if (pods.memory.isEnabled()) {
+      memoryGrowth = new MemoryGrowth(pods.memory, manager, targetFloors, backend, executors);
+    }
     BackendPoller poller = new BackendPoller(conf, backend, executors, failureLimit, manager.timer);
     manager.timer.every(POLL_INTERVAL, () -> {
       if (sc.isStopped()) {
@@ -196,7 +203,7 @@ public final class PodAllocator {
   public void setTargets(scala.collection.immutable.Map<ResourceProfile, Object> totals) {
     Map<ResourceProfile, Integer> targets = new HashMap<>();
     Scala.toMap(totals).forEach((profile, total) -> targets.put(profile, (Integer) total));
-    manager.setTargets(targets);
+    targetFloors.setTargets(targets);
   }
 
   /** Returns whether the executor must not register, because its pod is gone. */
@@ -205,7 +212,9 @@ public final class PodAllocator {
   }
 
   private void onLoss(ExecutorLoss loss) {
-    failureLimit.onLoss(loss, executors::missing);
+    if (!loss.isRescued()) {
+      failureLimit.onLoss(loss, executors::missing);
+    }
     recoveryMode.afterLoss(manager, executors);
   }
 

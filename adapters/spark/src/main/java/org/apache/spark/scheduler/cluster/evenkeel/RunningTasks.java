@@ -45,6 +45,13 @@ final class RunningTasks {
     return highest;
   }
 
+  /** Returns the tasks on the executor, each with its task set. Requires the scheduler lock. */
+  Map<TaskInfo, TaskSetManager> on(String executor) {
+    Map<TaskInfo, TaskSetManager> found = new HashMap<>();
+    taskSets(scheduler.rootPool()).forEach(tasks -> on(executor, tasks).forEach(task -> found.put(task, tasks)));
+    return found;
+  }
+
   private static List<TaskInfo> on(String executor, TaskSetManager tasks) {
     List<TaskInfo> found = new ArrayList<>();
     Scala.toList(tasks.taskInfos()).forEach(entry -> {
@@ -56,7 +63,7 @@ final class RunningTasks {
   }
 
   /** Returns all task sets in the pool. Spark's own list omits task sets that have no pending tasks. */
-  private static Stream<TaskSetManager> taskSets(Schedulable pool) {
+  static Stream<TaskSetManager> taskSets(Schedulable pool) {
     return pool instanceof TaskSetManager
         ? Stream.of((TaskSetManager) pool)
         : pool.schedulableQueue().stream().flatMap(RunningTasks::taskSets);

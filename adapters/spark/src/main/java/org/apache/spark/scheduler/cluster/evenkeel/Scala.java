@@ -1,5 +1,6 @@
 package org.apache.spark.scheduler.cluster.evenkeel;
 
+import java.lang.reflect.Constructor;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -7,8 +8,9 @@ import java.util.Map;
 import scala.Tuple2;
 import scala.collection.Iterable;
 import scala.collection.Iterator;
+import scala.collection.mutable.ArrayBuffer;
 
-/** Copies Scala collections. Scala's own converters differ between 2.12 and 2.13, and this jar runs on both. */
+/** Works with Scala collections, whose methods and converters differ between 2.12 and 2.13. This jar runs on both. */
 final class Scala {
   private Scala() {}
 
@@ -24,5 +26,27 @@ final class Scala {
     Map<K, V> map = new LinkedHashMap<>();
     toList(entries).forEach(entry -> map.put(entry._1(), entry._2()));
     return map;
+  }
+
+  static <T> void append(ArrayBuffer<T> buffer, T item) {
+    try {
+      ArrayBuffer.class.getMethod("$plus$eq", Object.class).invoke(buffer, item);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Calls the constructor with this many parameters. The type of a {@code Seq} parameter depends on the Scala version. */
+  static <T> T construct(Class<T> type, Object... arguments) {
+    try {
+      for (Constructor<?> constructor : type.getConstructors()) {
+        if (constructor.getParameterCount() == arguments.length) {
+          return type.cast(constructor.newInstance(arguments));
+        }
+      }
+      throw new NoSuchMethodException(type.getName() + " has no constructor with " + arguments.length + " parameters");
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(e);
+    }
   }
 }

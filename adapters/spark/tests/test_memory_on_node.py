@@ -1,0 +1,45 @@
+"""Tests spark.evenkeel.executor.maxMemory with real OOM kills: `tests/node/up.sh python3 -m unittest test_memory_on_node`.
+
+compare_memory.py describes the jobs and the environment.
+"""
+
+import unittest
+
+import skips
+from cluster_mode import build_image
+from compare_memory import run_job
+
+
+class OversizedTask(skips.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        build_image()
+
+    def survive(self, job, setup, max_lost):
+        outcome = run_job(job, setup)
+        self.assertTrue(outcome.has_succeeded, outcome.log[-20_000:])
+        self.assertIn("executors grow to", outcome.log)
+        self.assertLessEqual(outcome.lost, max_lost)
+
+    def test_jvm_job_survives_an_oom_kill(self):
+        self.survive("native", "resize", 1)
+
+    def test_python_job_survives_a_killed_worker(self):
+        self.survive("python", "resize", 1)
+
+    def test_jobs_survive_without_permission_to_resize(self):
+        for job in ("native", "python"):
+            with self.subTest(job):
+                self.survive(job, "kubeflow", 1)
+
+    def test_job_survives_a_heap_error(self):
+        self.survive("heap", "kubeflow", 2)
+
+    def test_task_above_the_maximum_fails_the_job(self):
+        outcome = run_job("too-large", "resize")
+        self.assertFalse(outcome.has_succeeded)
+        self.assertRegex(outcome.log, r"Job aborted due to stage failure: .*spark.evenkeel.executor.maxMemory \(2048m\) allows no larger")
+
+
+if __name__ == "__main__":
+    unittest.main()
