@@ -44,10 +44,11 @@ class Handler(BaseHTTPRequestHandler):
             body = {"apiVersion": "v1", "kind": "APIResourceList", "groupVersion": VERSION, "resources": []}
         else:
             return self.send_error(404)
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.end_headers()
-        self.wfile.write(json.dumps(body).encode())
+        with suppress(OSError):  # the driver has exited
+            self.send_response(200)
+            self.send_header("Content-Type", "application/json")
+            self.end_headers()
+            self.wfile.write(json.dumps(body).encode())
         return None
 
     def log_message(self, *_: object) -> None:

@@ -171,7 +171,11 @@ final class MemoryGrowth implements TaskResults.Handler {
       LOG.warn("Evenkeel: {}", message);
     }
     lastMessage = message;
-    return new Verdict(canGrow && canWait, message);
+    boolean isRetryFree = canGrow && canWait;
+    if (!isRetryFree) {
+      tasks.forEach((task, taskSet) -> placement.countFailure(taskSet, task, message));
+    }
+    return new Verdict(isRetryFree, message);
   }
 
   private void pollIfDue() {

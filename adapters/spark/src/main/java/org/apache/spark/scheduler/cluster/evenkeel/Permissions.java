@@ -27,6 +27,15 @@ final class Permissions {
     check(client, "persistentvolumeclaims", List.of("list", "get", "delete"));
   }
 
+  /** Logs a missing permission to resize pods, which only delays retries. Returns false if it is missing. */
+  static boolean checkResize(KubernetesClient client) throws IOException {
+    boolean isDenied = isDenied(client, "patch", "pods/resize");
+    if (isDenied) {
+      LOG.info("The driver's Role does not allow patch on pods/resize, so a task that runs out of memory has to wait for a new executor");
+    }
+    return !isDenied;
+  }
+
   private static void check(KubernetesClient client, String resource, List<String> verbs) throws SparkException {
     List<String> denied = new ArrayList<>();
     try {
@@ -47,7 +56,9 @@ final class Permissions {
   /** Sends plain JSON, because loading the client's model classes would delay the first executor. */
   private static boolean isDenied(KubernetesClient client, String verb, String resource) throws IOException {
     ObjectNode review = Fleet.JSON.createObjectNode().put("apiVersion", "authorization.k8s.io/v1").put("kind", "SelfSubjectAccessReview");
-    review.putObject("spec").putObject("resourceAttributes").put("namespace", client.getNamespace()).put("verb", verb).put("resource", resource);
+    String[] path = resource.split("/");
+    review.putObject("spec").putObject("resourceAttributes").put("namespace", client.getNamespace()).put("verb", verb)
+        .put("resource", path[0]).put("subresource", path.length > 1 ? path[1] : "");
     String response = client.raw("/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", "POST", review.toString());
     JsonNode status = Fleet.JSON.readTree(String.valueOf(response)).path("status");
     return status.isObject() && !status.path("allowed").asBoolean();

@@ -103,6 +103,7 @@ public final class PodAllocator {
     }
     manager = started;
     targetFloors = new TargetFloors(manager);
+    pods.memory.reserveStageAttempts();
     // Spark reads these settings right after it has constructed the allocator, so the decision to hand over cannot wait
     // until start(). Without pod snapshots, Spark's lifecycle manager neither deletes pods nor reports losses.
     conf.set(WATCHER, "false").set(POLLING, "false");
@@ -142,6 +143,7 @@ public final class PodAllocator {
     PodRefresher.start(conf, pods, manager);
     if (pods.memory.isEnabled()) {
       memoryGrowth = new MemoryGrowth(pods.memory, manager, targetFloors, backend, executors);
+      inBackground("evenkeel-permissions", () -> Permissions.checkResize(client));
     }
     BackendPoller poller = new BackendPoller(conf, backend, executors, failureLimit, manager.timer);
     manager.timer.every(POLL_INTERVAL, () -> {

@@ -17,6 +17,7 @@ import org.apache.spark.util.Utils;
 final class ProfileMemory {
   static final String MAX_MEMORY = Policies.PREFIX + "executor.maxMemory";
   private static final double FACTOR = 1.5;
+  private static final int DEFAULT_STAGE_ATTEMPTS = 4;
   private static final String HEAP_VARIABLE = "SPARK_EXECUTOR_MEMORY";
 
   /** The part of an executor's memory that was too small. */
@@ -56,6 +57,17 @@ final class ProfileMemory {
 
   boolean isEnabled() {
     return max > 0;
+  }
+
+  /**
+   * Adds a stage attempt for each increase up to the maximum, unless the application sets their number. Spark repeats a stage
+   * whenever a lost executor had its input. Call this before Spark creates its DAG scheduler, which reads the setting.
+   */
+  void reserveStageAttempts() {
+    if (isEnabled()) {
+      int increases = (int) Math.ceil(Math.log((double) max / configured(Groups.DEFAULT_PROFILE).heap) / Math.log(FACTOR));
+      conf.setIfMissing("spark.stage.maxConsecutiveAttempts", String.valueOf(DEFAULT_STAGE_ATTEMPTS + increases));
+    }
   }
 
   /** Adds MORE and the profile's current heap to a group of the fleet file, and returns the group. */

@@ -39,6 +39,9 @@ final class TaskPlacement {
     MemorySize size = new MemorySize(0, 0);
     boolean hasSucceeded;
     boolean hasTimedOut;
+    /** The counted failures since the last success, and the stage attempt of the first one. */
+    int failures;
+    int firstFailedStageAttempt;
     /** The attempt for which the lists were last changed, and the executors that they name. */
     String attempt;
     Set<String> executors;
@@ -70,6 +73,25 @@ final class TaskPlacement {
     return !requirement.hasTimedOut;
   }
 
+  /**
+   * Counts a failure after {@link #require}, and aborts the job at spark.task.maxFailures. Spark counts each stage attempt
+   * separately, so it would end the job only for its fetch failures, with a message that doesn't mention memory.
+   */
+  void countFailure(TaskSetManager tasks, TaskInfo task, String message) {
+    Requirement requirement = stages.getOrDefault(tasks.stageId(), Map.of()).get(task.partitionId());
+    if (requirement == null || tasks.isZombie()) {
+      return;
+    }
+    int stageAttempt = tasks.taskSet().stageAttemptId();
+    if (requirement.failures++ == 0) {
+      requirement.firstFailedStageAttempt = stageAttempt;
+    }
+    if (requirement.failures >= tasks.maxTaskFailures() && stageAttempt != requirement.firstFailedStageAttempt) {
+      tasks.abort("The task for partition " + task.partitionId() + " in stage " + tasks.stageId() + " failed " + requirement.failures
+          + " times, most recent failure: Evenkeel: " + message, Option.empty());
+    }
+  }
+
   /** Adds an empty pool to the scheduler, which asks every pool for its task sets before it assigns tasks. */
   private void install() {
     if (isInstalled) {
@@ -95,9 +117,10 @@ final class TaskPlacement {
   void onSucceeded(TaskSetManager tasks, long taskId) {
     Map<Integer, Requirement> partitions = stages.get(tasks.stageId());
     Requirement requirement = partitions == null ? null : partitions.get(tasks.taskInfos().apply(taskId).partitionId());
-    if (requirement != null && !requirement.hasSucceeded) {
+    if (requirement != null) {
+      rescued += requirement.hasSucceeded ? 0 : 1;
       requirement.hasSucceeded = true;
-      rescued++;
+      requirement.failures = 0;
     }
   }
 
