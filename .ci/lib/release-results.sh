@@ -10,6 +10,7 @@ declare -A area_paths=(
   [python]='adapters/python/ examples/python/'
   [helm]='adapters/helm/'
   [suites]='tests/tests/ tests/benches/ adapters/cli/tests/'
+  [sim]='sim/ tests/corpus/ tests/scenarios/ tests/planted/ tests/mutants.json'
   [tutorials]='tests/tutorials/'
 )
 
