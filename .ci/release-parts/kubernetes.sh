@@ -13,6 +13,7 @@ test_version() {
   sh tests/control-plane/build.sh "$KUBEBUILDER_ASSETS" "$1" && run_suites 2 "${suites[@]}" && rm -rf "$KUBEBUILDER_ASSETS"
 }
 
+install_packages faketime
 command -v faketime || { echo "chaos needs Debian's package faketime"; exit 1; }
 build_evenkeel
 cargo test --locked --workspace "${suites[@]/#/--test=}" --no-run
