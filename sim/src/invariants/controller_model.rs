@@ -362,6 +362,11 @@ impl ControllerModel {
         self.idle_shutdown.is_some() && self.may_suspend_when_idle()
     }
 
+    /// COST: returns whether the fleet may shut down because no executor is busy, without draining.
+    pub(super) fn may_delete_all_when_idle(&self) -> bool {
+        self.idle_shutdown == Some(Shutdown::Delete) && self.may_suspend_when_idle()
+    }
+
     /// Records that the idle shutdown has begun. It continues even if an executor becomes busy
     /// again.
     fn commit_idle_shutdown(&mut self) {

@@ -287,8 +287,12 @@ fn is_still_draining(
     let is_waiting = record
         .draining
         .is_some_and(|requested_at| ground_truth.now < requested_at.after(timeout));
-    let engine_requested = record.released || ground_truth.processes[&process].shutdown.is_some();
+    let model = &ground_truth.processes[&process];
+    let engine_requested = record.released || model.shutdown.is_some();
+    // The model learns of an idle shutdown only from its first action, which may be this delete.
+    let begins_shutdown = rule == Why::Live4 && model.may_delete_all_when_idle();
     requires_drain
+        && !begins_shutdown
         && is_waiting
         && !record.drained
         && !record.disrupted
