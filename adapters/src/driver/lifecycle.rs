@@ -248,6 +248,7 @@ impl Run<'_> {
     }
 
     fn on_event(&mut self, event: &Event) {
+        self.detect_shutdown();
         self.tally.record_event(event);
         let now = self.now();
         self.display(|view| view.event(now, event));
@@ -310,6 +311,8 @@ impl Run<'_> {
     }
 
     fn on_status(&mut self, status: &Arc<Status>) {
+        // The statuses of a shutdown must not count as the state before it.
+        self.detect_shutdown();
         let now = self.now();
         let classes = status
             .groups
@@ -662,6 +665,18 @@ mod tests {
             (exit, view.policy),
             (Exit::Success, Some(Some(Shutdown::Delete)))
         );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn summary_has_state_before_external_shutdown() {
+        let mut script = Script::new([
+            (1000, at_target(true)),
+            (5030, at_target(false)),
+            (5050, Update::Finished(Ok(()))),
+        ]);
+        script.external_shutdown = Some((Duration::from_millis(5020), Shutdown::Delete));
+        let (_, summary, _) = play(&default_options(), &mut script).await;
+        assert!(summary.expect("summary was shown").at_target);
     }
 
     #[tokio::test(start_paused = true)]

@@ -27,7 +27,7 @@ pub struct Tally {
 #[derive(Clone, Copy, Debug)]
 enum ActionKind {
     Create,
-    Delete,
+    Delete { by_uid: bool },
 }
 
 impl Tally {
@@ -37,22 +37,28 @@ impl Tally {
             Event::Action { id, action } => {
                 let kind = match action {
                     Action::Create { .. } => ActionKind::Create,
-                    Action::Delete { .. } => ActionKind::Delete,
+                    Action::Delete { uid, .. } => ActionKind::Delete {
+                        by_uid: uid.is_some(),
+                    },
                     _ => return,
                 };
                 self.in_flight.insert(*id, kind);
             }
             Event::Answer { id, outcome } => {
+                let kind = self.in_flight.remove(id);
                 let done = match outcome {
+                    // The pod existed and is gone. A repeated delete and the postponed delete of a
+                    // pool's finished pod get this response.
+                    Outcome::Absent => matches!(kind, Some(ActionKind::Delete { by_uid: true })),
                     // A pod whose labels were changed at admission was created nevertheless.
                     Outcome::Exists(Some(pod)) => {
                         Conditions::from(pod.waiting.clone()).labels_changed
                     }
                     _ => matches!(outcome, Outcome::Done { .. }),
                 };
-                match self.in_flight.remove(id).filter(|_| done) {
+                match kind.filter(|_| done) {
                     Some(ActionKind::Create) => self.so_far.created += 1,
-                    Some(ActionKind::Delete) => self.so_far.deleted += 1,
+                    Some(ActionKind::Delete { .. }) => self.so_far.deleted += 1,
                     None => {}
                 }
             }
@@ -140,6 +146,22 @@ mod tests {
         output::{Cause, Evidence},
     };
     use std::sync::Arc;
+
+    #[test]
+    fn absent_pod_counts_as_deleted_only_if_it_existed() {
+        for (uid, deleted) in [(Some("uid".into()), 1), (None, 0)] {
+            let (mut tally, id) = (Tally::default(), ActionId(1));
+            let action = Action::Delete {
+                executor: ExecutorId::new(1, 1),
+                uid,
+                revision: None,
+            };
+            tally.record_event(&Event::Action { id, action });
+            let outcome = Outcome::Absent;
+            tally.record_event(&Event::Answer { id, outcome });
+            assert_eq!(tally.so_far.deleted, deleted);
+        }
+    }
 
     #[test]
     fn only_successful_actions_are_counted() {
