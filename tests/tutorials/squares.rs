@@ -18,6 +18,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
 
 async fn executor(id: &str) -> Result<(), Box<dyn Error>> {
     let mut driver = TcpStream::connect(env::var("EVENKEEL_URL")?).await?;
+    // Send the id, padded to 32 bytes.
     driver.write_all(format!("{id:32}").as_bytes()).await?;
     while let Ok(number) = driver.read_u64().await {
         tokio::time::sleep(Duration::from_millis(500)).await;

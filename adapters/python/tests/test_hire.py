@@ -59,6 +59,12 @@ def test_script_and_files_are_sent(make_pool: MakePool, tmp_path: Path) -> None:
     assert finish(job)[:2] == (0, b"helper content\n")
 
 
+def test_python_as_the_first_argument_is_explained(make_pool: MakePool) -> None:
+    status, _, err = finish(make_pool(1).hire("--", "python", "-c", "pass"))
+    assert status == 1
+    assert b"omit `python`" in err
+
+
 def test_closed_output_releases_the_executor(make_pool: MakePool) -> None:
     pool = make_pool(1)
     job = pool.hire("--", "-c", "import time\nwhile True: print('line'); time.sleep(0.05)")

@@ -278,9 +278,7 @@ impl Node {
                 return;
             };
             for (name, used, limit) in exceeded {
-                let (used, limit) = (used >> 20, limit >> 20);
-                let message =
-                    format!("killed: memory use of {used} MiB exceeded the limit of {limit} MiB");
+                let message = oom_message(used, limit);
                 lock(&self.limits).remove(&name);
                 match lock(&self.processes).get_mut(&name) {
                     Some(entry) => entry.oom_message = Some(message.clone()),
@@ -444,4 +442,25 @@ fn reap_zombies(seen: &[u32]) -> Vec<u32> {
         let _ = waitpid(pid, WaitOptions::NOHANG);
     }
     new
+}
+
+/// Explains an OOM kill. A limit below 1 MiB is shown in bytes, because it probably lacks its unit.
+fn oom_message(used: u64, limit: u64) -> String {
+    let limit = match limit >> 20 {
+        0 => format!("{limit} bytes"),
+        mebibytes => format!("{mebibytes} MiB"),
+    };
+    let used = used >> 20;
+    format!("killed: memory use of {used} MiB exceeded the limit of {limit}")
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn limit_without_a_unit_is_shown_in_bytes() {
+        assert_eq!(
+            super::oom_message(35 << 20, 400),
+            "killed: memory use of 35 MiB exceeded the limit of 400 bytes"
+        );
+    }
 }

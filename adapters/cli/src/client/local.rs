@@ -109,7 +109,9 @@ pub fn find(name: Option<&str>) -> Result<PathBuf, CliError> {
             let hint = leftovers::describe(name.map(|_| fleet)).unwrap_or_else(|| {
                 let hint = match names.as_str() {
                     "" => "start one with `evenkeel run`".to_owned(),
-                    names => format!("choose a running fleet ({names})"),
+                    names => {
+                        format!("start it with `evenkeel run`, choose a running fleet ({names})")
+                    }
                 };
                 format!(
                     "{hint}, or specify the URL of a run started with --listen, e.g. \

@@ -67,6 +67,8 @@ def run(args: list[str]) -> None:
         case ["-m", name, *rest]:
             sys.argv = [name, *rest]
             runpy.run_module(name, run_name="__main__", alter_sys=True)
+        case ["python" | "python3" as name, *_] if not os.path.exists(name):
+            raise SystemExit(f"omit `{name}`: the executor already runs Python, and takes only its arguments")
         case [script, *_] if not script.startswith("-"):
             if not os.path.exists(script):
                 raise SystemExit(
