@@ -155,6 +155,7 @@ impl World {
             }
             fits
         });
+        self.retrying_parked = fits.is_some();
         if let Some(name) = fits.map(|(_, name)| name.clone()) {
             self.unpark(&name);
         }
@@ -188,6 +189,11 @@ impl World {
         if let Some((number, name)) = self.queue.get_min().cloned() {
             self.queue.remove(&number);
             self.schedule(number, &name);
+        }
+        // A binding requeues the next parked pod. If the requeued pod was deleted or held before
+        // its turn, nothing else would.
+        if self.retrying_parked && self.queue.is_empty() {
+            self.retry_unschedulable();
         }
         self.wake_scheduler();
     }

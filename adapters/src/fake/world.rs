@@ -146,6 +146,8 @@ pub struct World {
     pub(super) queue: OrdMap<u64, Name>,
     pub(super) parked: OrdMap<u64, Name>,
     pub(super) scheduler_busy: bool,
+    /// Whether the last retry requeued a parked pod, so that other parked pods may fit too.
+    pub(super) retrying_parked: bool,
     pub(super) exits: OrdMap<Name, Vector<(Span, Exit)>>,
     /// Pods whose resize is deferred until their node has capacity.
     pub(super) deferred: OrdSet<Name>,
@@ -181,6 +183,7 @@ impl World {
             queue: OrdMap::new(),
             parked: OrdMap::new(),
             scheduler_busy: false,
+            retrying_parked: false,
             exits: OrdMap::new(),
             deferred: OrdSet::new(),
             owners: OrdSet::new(),

@@ -33,6 +33,28 @@ fn pods_wait_while_all_nodes_are_cordoned() {
 }
 
 #[test]
+fn unschedulable_pods_are_retried_if_the_first_is_deleted_or_held() {
+    for deleted in [true, false] {
+        let mut world = world();
+        world.cordon_all();
+        for name in ["a", "b", "c"] {
+            create(&mut world, name);
+        }
+        advance_ms(&mut world, 1_000);
+        world.uncordon_all();
+        if deleted {
+            world.delete_as_other_client("a").expect("deleted");
+        } else {
+            world.hold_scheduling("a");
+        }
+        advance_ms(&mut world, 10_000);
+        for name in ["b", "c"] {
+            assert_eq!(phase(&world, name), "Running", "deleted: {deleted}");
+        }
+    }
+}
+
+#[test]
 fn a_new_node_is_not_cordoned() {
     let mut world = world();
     world.cordon_all();
