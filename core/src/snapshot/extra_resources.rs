@@ -29,7 +29,7 @@ const OWN_DISK_LIMIT: &str = "own_disk_limit";
 impl ResourceIncrease {
     /// Returns the next size after `previous` proved too small. At the maximum, that is the maximum
     /// again, because an earlier incarnation may have raised the size without saving it. Above the
-    /// maximum there is no next size, unless the executor may have got there by resizing (`resizes`).
+    /// maximum, returns `None`, unless a resize (`resizes`) may have raised the executor that far.
     fn next_size(self, previous: u64, resizes: bool) -> Option<u64> {
         let next = u128::from(previous) * u128::from(self.percent) / u128::from(BASE_PERCENT);
         let next = u64::try_from(next).unwrap_or(u64::MAX).min(self.max);
