@@ -1,12 +1,19 @@
 # shellcheck shell=bash
+# install_chart_tools: puts Helm and Redis on the PATH. Needs micromamba.
+install_chart_tools() {
+  local tools=$PWD/target/chart-tools
+  # Helm 4 is the first version whose --wait reads the conditions of custom resources.
+  [ -x "$tools/bin/helm" ] || micromamba create -q -y -p "$tools" -c conda-forge 'kubernetes-helm>=4' redis-server
+  export PATH=$tools/bin:$PATH
+}
+
 # prepare_chart_tests: builds the node, and puts Helm, Redis and a Python with Celery on the PATH. Needs micromamba. Builds the
 # command too, unless EVENKEEL_BIN is set.
 prepare_chart_tests() {
-  local tools=$PWD/target/chart-tools python=$PWD/target/chart-python
-  # Helm 4 is the first version whose --wait reads the conditions of custom resources.
-  [ -x "$tools/bin/helm" ] || micromamba create -q -y -p "$tools" -c conda-forge 'kubernetes-helm>=4' redis-server
+  local python=$PWD/target/chart-python
+  install_chart_tools
   python3 -m venv "$python"
-  export PATH=$python/bin:$tools/bin:$PATH
+  export PATH=$python/bin:$PATH
   pip install -q pytest 'celery[redis]' lupa pyyaml
   install_packages pkg-config busybox=busybox-static ip=iproute2 openssl
   pkg-config --exists libseccomp || install_packages none=libseccomp-dev
