@@ -9,4 +9,6 @@ if [ ! -d "$database/crates" ]; then
 fi
 export PATH=$PWD/target/tools/bin:$PATH
 command -v cargo-audit >/dev/null || cargo install --locked --root target/tools cargo-audit
-cargo audit --no-fetch --no-yanked --db "$database"
+# With --no-fetch, the tool looks for yanked crates in the local copy of the index.
+cargo fetch --locked
+cargo audit --no-fetch --db "$database"
