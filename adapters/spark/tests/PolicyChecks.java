@@ -245,11 +245,13 @@ public final class PolicyChecks {
   static void testOldLossReasonsAreDropped() {
     LostExecutors lost = new LostExecutors();
     for (int id = 1; id <= 50_000; id++) {
-      assertEquals(true, lost.add(String.valueOf(id), "reason " + id));
+      assertEquals(true, lost.add(String.valueOf(id), "reason " + id, id != 2));
     }
     assertEquals("reason 50000", lost.reason("50000"));
     assertEquals("the executor has ended", lost.reason("1"));
-    assertEquals(false, lost.add("1", "again"));
+    assertEquals(false, lost.add("1", "again", false));
+    assertEquals(false, lost.wasUnregistered("1"));
+    assertEquals(true, lost.wasUnregistered("2"));
     assertEquals(null, lost.reason("50001"));
     assertEquals(false, lost.contains("driver"));
   }

@@ -92,6 +92,14 @@ class Growth(skips.TestCase):
         self.assertIn("Task 0 in stage 1.0 failed 1 times", self.job.error)
         self.assertRegex(self.log(), r"most recent failure: .* at 2000m, and spark.evenkeel.executor.maxMemory \(2000m\) allows no larger")
 
+    def test_a_registration_that_is_noticed_late_does_not_repeat_the_loss(self):
+        self.start()
+        _, executor = self.attempt()
+        self.end_attempt(OOM_KILL)
+        self.driver.call("report registration", executor)
+        self.succeed()
+        self.assertNotIn("Asked to remove non-existent executor", self.log())
+
     def test_heap_and_limit_grow_independently(self):
         self.start()
         # The replacement of a lost executor is created before the heap grows, so it has to be replaced again.

@@ -2,7 +2,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -79,6 +82,9 @@ public final class Driver extends SparkListener {
       case "start executor":
         startExecutor(subject, command.get(2).asText());
         break;
+      case "report registration":
+        reportRegistration(subject);
+        break;
       case "disconnect executor":
         disconnect(subject);
         break;
@@ -114,6 +120,25 @@ public final class Driver extends SparkListener {
       executor.rpcEnv().shutdown();
       emit("exiting", id, 1);
     }
+  }
+
+  /** Reports the registration to Evenkeel's allocator, as a late poll of the backend does. */
+  private void reportRegistration(String id) throws ReflectiveOperationException {
+    Object tracker = field(field(field(context.sc().schedulerBackend(), "podAllocator"), "evenkeel"), "executors");
+    Method method = tracker.getClass().getDeclaredMethod("onRegistered", Collection.class);
+    method.setAccessible(true);
+    method.invoke(tracker, List.of(id));
+  }
+
+  /** Reads a private field, whose name Scala may have prefixed with that of its class. */
+  private static Object field(Object owner, String name) throws ReflectiveOperationException {
+    for (Field field : owner.getClass().getDeclaredFields()) {
+      if (field.getName().equals(name) || field.getName().endsWith("$$" + name)) {
+        field.setAccessible(true);
+        return field.get(owner);
+      }
+    }
+    throw new NoSuchFieldException(name);
   }
 
   private synchronized void disconnect(String id) {

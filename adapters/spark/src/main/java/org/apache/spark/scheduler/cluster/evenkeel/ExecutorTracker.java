@@ -110,8 +110,11 @@ final class ExecutorTracker {
     ArrayNode numbers = Fleet.JSON.createArrayNode();
     for (String id : ids) {
       if (isLost(id)) {
-        // The executor was lost while it was registering.
-        remove.accept(id, new ExecutorExited(-1, false, "Evenkeel: " + lossDescription(id)));
+        // A registration can be reported after the loss that followed it. Spark must then get only the reason from onLost,
+        // which decides whether the tasks are charged and whether the recovery mode starts.
+        if (lost.wasUnregistered(id)) {
+          remove.accept(id, new ExecutorExited(-1, false, "Evenkeel: " + lossDescription(id)));
+        }
         continue;
       }
       int profile = backend.getExecutorResourceProfileId(id);
@@ -144,7 +147,7 @@ final class ExecutorTracker {
    */
   private void removeDisconnected(String id) {
     String reason = "the executor disconnected from the driver and is being deleted";
-    if (!scheduler.sc().isStopped() && isRegistered(id) && lost.add(id, reason)) {
+    if (!scheduler.sc().isStopped() && isRegistered(id) && lost.add(id, reason, true)) {
       remove.accept(id, new ExecutorExited(-1, false, "Evenkeel: " + reason));
     }
   }
@@ -240,7 +243,7 @@ final class ExecutorTracker {
   private void onLost(String id, JsonNode notice) {
     JsonNode startNotice = startNotices.get(id);
     ExecutorLoss loss = new ExecutorLoss(notice, startNotice, registered.containsKey(id) || isRegistered(id), redactor);
-    boolean isNew = lost.add(id, policies.isAllocator ? loss.description : lossLog.describe(loss));
+    boolean isNew = lost.add(id, policies.isAllocator ? loss.description : lossLog.describe(loss), loss.hadRegistered);
     forget(id);
     if (!isNew) {
       return; // The executor was removed after it disconnected, or a restarted Evenkeel has repeated the notice.

@@ -4,19 +4,23 @@ import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Remembers which executors are lost, in one bit each, and the reasons for the most recent ones. */
+/** Remembers which executors are lost, in two bits each, and the reasons for the most recent ones. */
 final class LostExecutors {
   /** Ten times the number of dead executors that the Spark UI shows by default. */
   private static final int MAX_REASONS = 1000;
 
   private final BitSet numbers = new BitSet();
+  private final BitSet unregistered = new BitSet();
   private final Map<String, String> reasons = new LinkedHashMap<>();
 
   /** Returns false if the executor was already lost. */
-  synchronized boolean add(String id, String reason) {
+  synchronized boolean add(String id, String reason, boolean hadRegistered) {
     boolean isNew = !contains(id);
     if (number(id) >= 0) {
       numbers.set(number(id));
+      if (isNew && !hadRegistered) {
+        unregistered.set(number(id));
+      }
       reasons.put(id, reason);
       if (reasons.size() > MAX_REASONS) {
         reasons.remove(reasons.keySet().iterator().next());
@@ -27,6 +31,11 @@ final class LostExecutors {
 
   synchronized boolean contains(String id) {
     return number(id) >= 0 && numbers.get(number(id));
+  }
+
+  /** Returns whether the executor was lost before Spark had registered it. */
+  synchronized boolean wasUnregistered(String id) {
+    return contains(id) && unregistered.get(number(id));
   }
 
   /** Returns why the executor was lost, or null if it was not. */
