@@ -2,7 +2,8 @@
 #![allow(missing_docs, reason = "the fields mirror the Kubernetes API")]
 
 use jiff::Timestamp;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::Error as _};
+use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc};
 
 /// A pod.
@@ -113,6 +114,7 @@ pub struct Container {
     pub name: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub image: Option<String>,
+    #[serde(deserialize_with = "or_default")]
     pub resources: Resources,
 }
 
@@ -121,12 +123,12 @@ pub struct Container {
 #[serde(default)]
 pub struct Resources {
     #[serde(
-        deserialize_with = "or_default",
+        deserialize_with = "quantities",
         skip_serializing_if = "BTreeMap::is_empty"
     )]
     pub requests: BTreeMap<String, String>,
     #[serde(
-        deserialize_with = "or_default",
+        deserialize_with = "quantities",
         skip_serializing_if = "BTreeMap::is_empty"
     )]
     pub limits: BTreeMap<String, String>,
@@ -225,8 +227,25 @@ fn is_zero(count: &u32) -> bool {
     *count == 0
 }
 
-/// Deserializes `null` as the default value, because servers may send `null` for an empty
-/// collection.
+/// Deserializes a map of quantities. A server sends only strings, but a manifest may also have
+/// numbers, as in `cpu: 1`.
+fn quantities<'de, D>(deserializer: D) -> Result<BTreeMap<String, String>, D::Error>
+where
+    D: serde::Deserializer<'de>,
+{
+    let amounts: BTreeMap<String, Value> = or_default(deserializer)?;
+    let to_text = |(resource, amount)| match amount {
+        Value::String(text) => Ok((resource, text)),
+        Value::Number(number) => Ok((resource, number.to_string())),
+        other => Err(D::Error::custom(format!(
+            "{resource}: {other} is not a quantity"
+        ))),
+    };
+    amounts.into_iter().map(to_text).collect()
+}
+
+/// Deserializes `null` as the default value, because servers and manifests may use `null` for an
+/// empty collection.
 fn or_default<'de, D, T>(deserializer: D) -> Result<T, D::Error>
 where
     D: serde::Deserializer<'de>,

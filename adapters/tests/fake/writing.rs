@@ -16,6 +16,7 @@ const INVALID_MANIFESTS: &str = r#"
 {"metadata": {"name": "a"}, "spec": {"containers": [{"name": "m"}]}} | 422 | spec.containers[0].image: Required value
 {"metadata": {"name": "a"}, "spec": {"containers": [{"name": "m", "image": "i", "resources": {"requests": {"cpu": "much"}}}]}} | 400 | quantities must match the regular expression
 {"metadata": {"name": "a"}, "spec": {"containers": [{"name": "m", "image": "i", "resources": {"requests": {"cpu": "2"}, "limits": {"cpu": "1"}}}]}} | 422 | must be less than or equal to cpu limit of 1
+{"metadata": {"name": "a"}, "spec": {"containers": [{"name": "m", "image": "i", "resources": {"requests": {"cpu": true}}}]}} | 400 | cpu: true is not a quantity
 {"metadata": {"name": "a", "namespace": "other"}} | 400 | does not match the namespace
 {"metadata": {"name": "a", "resourceVersion": "5"}} | 500 | should not be set
 "#;
@@ -53,6 +54,19 @@ fn created_pod_gets_defaults_and_server_status() {
     assert_eq!(pod.spec.containers[0].resources.requests["cpu"], "1");
     let created_at = pod.metadata.creation_timestamp.expect("set");
     assert_eq!(created_at.to_string(), "2026-01-01T00:00:00Z");
+}
+
+#[test]
+fn resources_may_be_numbers_or_null() {
+    let submitted = r#"{"metadata": {"name": "a"}, "spec": {"containers": [
+        {"name": "m", "image": "i", "resources": {"requests": {"cpu": 0.5}, "limits": {"cpu": 2, "memory": 1073741824}}},
+        {"name": "n", "image": "i", "resources": null}]}}"#;
+    let pod = bare().create_as_other_client(submitted).expect("created");
+    let resources = &pod.spec.containers[0].resources;
+    assert_eq!(resources.requests["cpu"], "500m");
+    assert_eq!(resources.limits["cpu"], "2");
+    assert_eq!(resources.limits["memory"], "1073741824");
+    assert!(pod.spec.containers[1].resources.requests.is_empty());
 }
 
 #[test]
