@@ -150,9 +150,14 @@ async fn handle_notice(notice: Notice, scheduler: &Scheduler) -> Outcome {
     match notice {
         Notice::Started { executor, .. } => eprintln!("started {executor}"),
         Notice::Lost {
-            executor, cause, ..
+            executor,
+            cause,
+            evidence,
         } => {
             eprintln!("lost {executor}: {}", cause.name());
+            if let Some(message) = &evidence.message {
+                eprintln!("  {message}");
+            }
             let lost = tonic::Request::new(ExecutorStoppedParams {
                 executor_id: executor.to_string(),
                 reason: cause.name().to_owned(),
