@@ -1,17 +1,21 @@
 //! Wraps Ballista's cluster state to report executor events to Evenkeel.
 
+use crate::slots::Slots;
 use ballista_core::serde::{protobuf::ExecutorHeartbeat, scheduler::*};
 use ballista_core::{JobId, error::Result};
 use ballista_scheduler::cluster::{memory::InMemoryClusterState, *};
 use ballista_scheduler::{config::TaskDistributionPolicy, state::task_manager::JobInfoCache};
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
+use tokio::sync::Mutex;
 
 /// Ballista's in-memory cluster state, extended to report registrations and failures to Evenkeel
 /// and to keep new tasks off executors that are being removed.
 pub(crate) struct Executors {
     pub inner: InMemoryClusterState,
     pub fleet: evenkeel::Handle,
+    /// The slots that `inner` considers occupied.
+    pub bound: Mutex<Slots>,
 }
 
 #[async_trait::async_trait]
@@ -41,18 +45,28 @@ impl ClusterState for Executors {
         for id in self.fleet.leaving().await.unwrap_or_default() {
             alive.remove(&id.to_string());
         }
+        let (mut bound, mut running) = (self.bound.lock().await, Slots::default());
         for job in jobs.values() {
-            crate::repair::forget_stale_files(&mut *job.execution_graph.write().await)?;
+            let mut job = job.execution_graph.write().await;
+            crate::repair::forget_stale_files(&mut job)?;
+            running.add_running_tasks(&job);
         }
-        self.inner
+        self.inner.unbind_tasks(bound.take_unused(&running)).await?;
+        let tasks = self
+            .inner
             .bind_schedulable_tasks(policy, jobs, Some(alive))
-            .await
+            .await?;
+        for (executor, task) in &tasks {
+            bound.add(executor, task.vcores_consumed);
+        }
+        Ok(tasks)
+    }
+    async fn unbind_tasks(&self, _: Vec<ExecutorSlot>) -> Result<()> {
+        // The next `bind_schedulable_tasks` frees every slot that has no running task.
+        Ok(())
     }
 
     // The remaining methods delegate to Ballista unchanged.
-    async fn unbind_tasks(&self, slots: Vec<ExecutorSlot>) -> Result<()> {
-        self.inner.unbind_tasks(slots).await
-    }
     async fn save_executor_metadata(&self, metadata: ExecutorMetadata) -> Result<()> {
         self.inner.save_executor_metadata(metadata).await
     }

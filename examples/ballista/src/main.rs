@@ -10,6 +10,7 @@ mod executors;
 mod query;
 mod repair;
 mod scheduler;
+mod slots;
 mod tables;
 
 use clap::{Parser, Subcommand};

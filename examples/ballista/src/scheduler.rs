@@ -91,6 +91,7 @@ pub(crate) async fn run(
     let executors = Executors {
         inner: InMemoryClusterState::default(),
         fleet: fleet.clone(),
+        bound: Default::default(),
     };
     let ballista = BallistaCluster::new(Arc::new(executors), jobs);
     let scheduler: Scheduler = create_scheduler(ballista, config).await?;
