@@ -250,8 +250,9 @@ public final class PolicyChecks {
     assertEquals("reason 50000", lost.reason("50000"));
     assertEquals("the executor has ended", lost.reason("1"));
     assertEquals(false, lost.add("1", "again", false));
-    assertEquals(false, lost.wasUnregistered("1"));
-    assertEquals(true, lost.wasUnregistered("2"));
+    assertEquals(false, lost.takeUnregistered("1"));
+    assertEquals(true, lost.takeUnregistered("2"));
+    assertEquals(false, lost.takeUnregistered("2"));
     assertEquals(null, lost.reason("50001"));
     assertEquals(false, lost.contains("driver"));
   }

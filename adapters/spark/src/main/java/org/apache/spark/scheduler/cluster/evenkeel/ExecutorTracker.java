@@ -112,7 +112,7 @@ final class ExecutorTracker {
       if (isLost(id)) {
         // A registration can be reported after the loss that followed it. Spark must then get only the reason from onLost,
         // which decides whether the tasks are charged and whether the recovery mode starts.
-        if (lost.wasUnregistered(id)) {
+        if (lost.takeUnregistered(id)) {
           remove.accept(id, new ExecutorExited(-1, false, "Evenkeel: " + lossDescription(id)));
         }
         continue;
@@ -249,7 +249,8 @@ final class ExecutorTracker {
       return; // The executor was removed after it disconnected, or a restarted Evenkeel has repeated the notice.
     }
     lossInspector.accept(id, loss);
-    if (isRegistered(id)) {
+    // If the executor has registered in the meantime, onRegistered may already have reported the loss.
+    if (isRegistered(id) && (loss.hadRegistered || lost.takeUnregistered(id))) {
       lossLog.onRemoved(id, loss);
       remove.accept(id, policies.isAllocator
           ? loss.reasonForAllocator(loss.usesFreeRetry ? tasks.countNodeLoss(id) : 0, policies.maxFreeRetries)

@@ -33,9 +33,13 @@ final class LostExecutors {
     return number(id) >= 0 && numbers.get(number(id));
   }
 
-  /** Returns whether the executor was lost before Spark had registered it. */
-  synchronized boolean wasUnregistered(String id) {
-    return contains(id) && unregistered.get(number(id));
+  /** Returns true once for an executor that was lost before Spark had registered it. The caller must then report the loss. */
+  synchronized boolean takeUnregistered(String id) {
+    if (!contains(id) || !unregistered.get(number(id))) {
+      return false;
+    }
+    unregistered.clear(number(id));
+    return true;
   }
 
   /** Returns why the executor was lost, or null if it was not. */
