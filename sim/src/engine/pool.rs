@@ -252,7 +252,12 @@ impl PoolEngine {
         }
         match step {
             Step::Report(report) => ctx.report(Span(0), report),
-            Step::Kill(executor, reason) => kill(executor, reason, ctx),
+            Step::Kill(executor, reason) => {
+                // A disconnected client can no longer reclaim the executor, so the pool may repeat
+                // this kill after the adoption.
+                self.disconnected_at.remove(&executor);
+                kill(executor, reason, ctx);
+            }
             Step::Start(hire, executor) => {
                 self.hired.insert(executor);
                 self.listening.remove(&executor);
