@@ -98,7 +98,11 @@ async fn cancel_by_uncordon(cluster: &Cluster, busy: &[Worker]) {
     cluster
         .until_ok("kubectl -n shop get pods | grep Pending")
         .await;
-    cluster.sh(&format!("kubectl uncordon {node}"));
+    // The taint keeps the replacement pending. If it became available before the operator has seen
+    // the uncordon, the busy worker would drain, as MOVE requires.
+    cluster.sh(&format!(
+        "kubectl taint node {node} full=true:NoSchedule && kubectl uncordon {node}"
+    ));
     until_reason(cluster, busy, "DelayingDrain", "NoDrain").await;
     let count = "kubectl -n shop get pods -o name | wc -l";
     let is_alone = |_: &[Worker], _: &Value| cluster.sh(count).trim() == "1";
@@ -106,7 +110,9 @@ async fn cancel_by_uncordon(cluster: &Cluster, busy: &[Worker]) {
         .work_until("the replacement is gone", busy, is_alone)
         .await;
     assert_eq!(cluster.report(&busy[0], "busy").await, "continue");
-    cluster.sh("kubectl uncordon kwok-0 kwok-1");
+    cluster.sh(&format!(
+        "kubectl taint node {node} full- && kubectl uncordon {other}"
+    ));
 }
 
 async fn finish_after_the_task(cluster: &mut Cluster, busy: &[Worker]) {
