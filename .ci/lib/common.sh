@@ -10,8 +10,10 @@ install_packages() {
   local missing=() spec
   for spec in "$@"; do command -v "${spec%%=*}" >/dev/null || missing+=("${spec#*=}"); done
   if [ ${#missing[@]} -gt 0 ] && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-    if ! { apt-get update -qq &&
-      DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${missing[@]}" >"$logs/packages.log"; }; then
+    # Parts can run concurrently, and apt fails instead of waiting for another apt.
+    local apt=(flock --close "$logs/packages.lock" apt-get)
+    if ! { "${apt[@]}" update -qq &&
+      DEBIAN_FRONTEND=noninteractive "${apt[@]}" install -qq -y --no-install-recommends "${missing[@]}" >>"$logs/packages.log"; }; then
       echo "could not install ${missing[*]}" >&2
     fi
   fi

@@ -2,6 +2,9 @@
 # Type checks for other systems: the command and its tests for macOS, and the library for Windows. Nothing is linked or run.
 source .ci/lib/common.sh
 
+# Cargo locks its target directory, and .ci/run runs this part during the tests.
+export CARGO_TARGET_DIR=$PWD/target/static-checks
+
 macos=aarch64-apple-darwin windows=x86_64-pc-windows-gnu
 rustup target add "$macos" "$windows"
 

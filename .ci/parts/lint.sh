@@ -2,6 +2,9 @@
 # Static checks of the shell scripts, the dependencies, the Rust code and its documentation. The `python` part runs ruff.
 source .ci/lib/common.sh
 
+# Cargo locks its target directory, and .ci/run runs this part during the tests.
+export CARGO_TARGET_DIR=$PWD/target/static-checks
+
 install_packages shellcheck
 .ci/lint-scripts shell
 # conda-forge's build installs in seconds. Compiling the tool takes minutes.

@@ -7,8 +7,8 @@ command -v promtool faketime python3
 
 # The README's test command, as a user without a cluster would run it.
 env -u CI KUBEBUILDER_ASSETS=none cargo test --locked --workspace
-# The bookkeeping of .ci/before-release.
-python3 -B .ci/tests/test_before_release.py
+# The bookkeeping of .ci/run and .ci/before-release.
+python3 -B -m unittest discover -s .ci/tests
 # The simulator's slow tests.
 cargo test --locked --workspace --test outside -- --ignored --skip larger_worlds
 # The handlers match the OpenAPI document.
