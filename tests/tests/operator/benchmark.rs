@@ -3,13 +3,14 @@
 //! takes to scale up while another's pods are rejected and a third's worker floods the operator with
 //! reports. No scheduler or controller runs, because each template names its node.
 
-use crate::kit::{Cluster, OPERATOR_USER, Worker, condition, fleet, fleets, items};
+use crate::kit::{Cluster, OPERATOR_USER, Worker, condition, fleet, fleets, items, text};
 use evenkeel_tests::{control_plane::ControlPlane, usage::Usage};
 use futures::{StreamExt, future::join_all, stream};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 use std::{
     cell::{Cell, RefCell},
+    collections::{BTreeMap, BTreeSet},
     env, fs,
     time::{Duration, Instant},
 };
@@ -59,8 +60,8 @@ async fn many_fleets() {
     cluster.start_operator();
 
     start_fleets(&cluster, count).await;
-    let workers = register_workers(&cluster).await;
-    assert_eq!(workers.len(), count * PODS_PER_FLEET);
+    let workers = find_workers(&cluster, count * PODS_PER_FLEET).await;
+    register_workers(&cluster, &workers).await;
     let latencies = RefCell::new(Vec::new());
     let measure = async {
         wait_for_labels(&cluster, workers.len() / 2).await;
@@ -105,17 +106,46 @@ async fn wait_for_labels(cluster: &Cluster, busy: usize) {
     sleep(2 * REPORT_INTERVAL).await;
 }
 
-/// Sends each worker's first report, which labels its pod, and returns the workers.
-async fn register_workers(cluster: &Cluster) -> Vec<Worker> {
-    let workers = cluster.workers("many").await;
+/// Returns the `total` workers, after replacing the few pods whose token cannot be read.
+///
+/// The overloaded API server can fail to create a Secret. A kubelet keeps that pod pending, so the
+/// operator tries again. KWOK starts the pod without its Secret, so the operator does not.
+async fn find_workers(cluster: &Cluster, total: usize) -> Vec<Worker> {
+    let mut workers = cluster.workers("many").await;
+    if workers.len() == total {
+        return workers;
+    }
+    let path = "/api/v1/namespaces/many/pods";
+    let list = cluster.admin.get(path).await.expect("a list");
+    assert_eq!(items(&list["items"]).len(), total, "the number of pods");
+    assert!(workers.len() >= total - total / 1000, "{}", workers.len());
+    let found: BTreeSet<_> = workers.iter().map(|it| it.name.clone()).collect();
+    for pod in items(&list["items"]) {
+        let name = text(&pod["metadata"]["name"]);
+        if !found.contains(&name) && cluster.worker(pod).await.is_none() {
+            println!("replacing {name}, which has no Secret");
+            let (path, options) = (format!("{path}/{name}"), json!({}));
+            let deleted = cluster.admin.delete(&path, &options).await;
+            deleted.expect("the pod is deleted");
+        }
+    }
+    let is_complete = async || {
+        workers = cluster.workers("many").await;
+        workers.len() == total
+    };
+    cluster.until("all tokens are read", is_complete).await;
+    workers
+}
+
+/// Sends each worker's first report, which labels its pod.
+async fn register_workers(cluster: &Cluster, workers: &[Worker]) {
     let register = async |worker| {
         let is_registered = async || cluster.report(worker, "idle").await == "continue";
         cluster.until("it is registered", is_registered).await;
     };
-    stream::iter(&workers)
+    stream::iter(workers)
         .for_each_concurrent(16, register)
         .await;
-    workers
 }
 
 /// Reports for each worker at evenly spread times, and records the time from when a report was due
@@ -166,7 +196,7 @@ async fn measure_request_rate(cluster: &Cluster, seconds: u32) -> f64 {
     let (began, cpu_before) = (Timestamp::now(), usage(cluster).cpu);
     sleep(Duration::from_secs(seconds.into())).await;
     let cores = (usage(cluster).cpu - cpu_before) / f64::from(seconds);
-    let mut requests = std::collections::BTreeMap::<_, u32>::new();
+    let mut requests = BTreeMap::<_, u32>::new();
     for event in cluster.plane.audit() {
         // A watch is logged when it starts and when it ends.
         let is_repeat = event.verb == "watch" && event.stage == "ResponseComplete";
