@@ -9,6 +9,7 @@ mod differential;
 mod drains;
 mod hardening;
 mod kit;
+mod secrets;
 mod upgrade;
 
 use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
