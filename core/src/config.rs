@@ -333,6 +333,14 @@ pub struct GroupConfig {
     pub replace: Replace,
     /// Whether a lower target removes running executors (SHRINK-2).
     pub shrink: Shrink,
+    /// Whether the group's measured startup time replaces the timeout of [`Shrink::Idle`], once an
+    /// executor has started (SHRINK-2).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub auto_idle_timeout: bool,
+    /// Whether [`Shrink::Idle`] prefers executors whose removal empties a node, and keeps the
+    /// fleet's last ready executor, which takes over the data of the others (SHRINK-2).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub consolidate: bool,
     /// Whether a disrupted executor is replaced as soon as the disruption is announced, instead of
     /// after it is gone (SPOT).
     pub before_loss: bool,

@@ -109,6 +109,8 @@ pub fn group() -> GroupConfig {
         max_pending: None,
         replace: Replace::AtOnce,
         shrink: Shrink::Asked,
+        auto_idle_timeout: false,
+        consolidate: false,
         before_loss: true,
         roll: Roll {
             every: None,

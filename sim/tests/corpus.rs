@@ -64,6 +64,14 @@ fn workers_are_never_deleted_during_a_granted_task() {
 }
 
 #[test]
+fn scale_in_converges_and_keeps_the_last_executor() {
+    for seed in 0..40 {
+        let result = play(&generate::test_case(seed, Some(Size::Small), &Mix::ScaleIn));
+        assert_eq!(result.violation, None, "seed {seed}");
+    }
+}
+
+#[test]
 fn test_case_round_trips_through_yaml() {
     for seed in 0..20 {
         let case = generate::test_case(seed, Some(Size::Small), &Mix::Swarm);

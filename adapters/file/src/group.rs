@@ -48,6 +48,11 @@ keys! {
         shrink: ShrinkKey | "SHRINK-2" | "`asked` or `idle`" | "`asked`" | "idle",
         /// With `scale_down: idle`, the idle time before removal.
         idle_timeout: Option<Duration> | "SHRINK-2" | "DURATION" | "implied `60s`" | "5m",
+        /// Whether the median time from creation to registration replaces `idle_timeout`, within 5s
+        /// and 10m.
+        auto_idle_timeout: bool => auto_idle_timeout | "SHRINK-2" | "SWITCH" | "`false`" | "true",
+        /// Whether `scale_down: idle` prefers executors that empty a node, and keeps the last one.
+        consolidate: bool => consolidate | "SHRINK-2" | "SWITCH" | "`false`" | "true",
         /// Whether executors are replaced ahead of an announced disruption.
         #[serde(rename = "replace_before_disruption", alias = "before_loss")]
         before_loss: bool => before_loss | "SPOT" | "SWITCH" | "`true`" | "false",
@@ -449,6 +454,9 @@ impl GroupKeys {
                     timeout: self.idle_timeout.map_or(Self::IDLE_TIMEOUT, |span| span.0),
                 },
             },
+            // Pools and self-reporting groups get `Shrink::Idle` without having asked for it.
+            auto_idle_timeout: self.auto_idle_timeout && self.shrink == ShrinkKey::Idle,
+            consolidate: self.consolidate && self.shrink == ShrinkKey::Idle,
             roll: self.roll.settings(),
             claims: self.claims.as_ref().map(ClaimKeys::config),
             claim_labels: self

@@ -14,6 +14,7 @@ use crate::{
         more::{ExtraResources, refused::MemorySizes},
         next::TemplateSelection,
         service::ServiceState,
+        shrink::idle_timeout::StartTimes,
     },
     types::{ExecutorId, Time},
 };
@@ -274,6 +275,9 @@ pub(crate) struct GroupState {
     /// SIZE: the `min_memory` that the group's executors were last given.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub min_memory: Option<u64>,
+    /// SHRINK-2: how long the latest executors took to start, if the group has `auto_idle_timeout`.
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    pub start_times: StartTimes,
     /// Accumulated executor time and cost (COST).
     pub used: UsageMeter,
 }

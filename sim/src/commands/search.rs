@@ -41,8 +41,8 @@ pub struct Args {
     #[arg(long)]
     jobs: Option<usize>,
     /// Faults to inject: a comma-separated list of kinds, `swarm` for a random subset per seed,
-    /// `pool` for a pool and its clients, or `workers` for self-reporting workers. `list` prints all
-    /// kinds.
+    /// `scale-in` for the same with idle executors removed, `pool` for a pool and its clients, or
+    /// `workers` for self-reporting workers. `list` prints all kinds.
     #[arg(long, default_value = "swarm")]
     faults: String,
     /// Size of the test cases: `small` (up to 8 executors, 10 minutes), `middle` (up to 50, 2
@@ -279,6 +279,7 @@ fn parse_mix(faults: &str) -> Result<Mix, String> {
         "swarm" => return Ok(Mix::Swarm),
         "pool" => return Ok(Mix::Pool),
         "workers" => return Ok(Mix::Workers),
+        "scale-in" => return Ok(Mix::ScaleIn),
         _ => {}
     }
     let kinds: Result<Vec<Kind>, String> =

@@ -137,9 +137,13 @@ impl BasicEngine {
     }
 
     /// Returns whether the controller removes this group's excess executors itself, based on idle
-    /// reports (SHRINK-2).
+    /// reports (SHRINK-2). With `consolidate`, it leaves the last executor to the engine.
     fn controller_scales_down(&self, group: &Group) -> bool {
-        self.behavior.idle && matches!(self.config.group(group).shrink, Shrink::Idle { .. })
+        let config = self.config.group(group);
+        let states = self.executors.values();
+        let mut registered = states.filter(|state| **state == ExecutorState::Registered);
+        let is_last = config.consolidate && registered.nth(1).is_none();
+        self.behavior.idle && matches!(config.shrink, Shrink::Idle { .. }) && !is_last
     }
 
     /// Releases the executors that exceed the target according to the last status.

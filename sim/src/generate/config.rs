@@ -181,6 +181,20 @@ pub(super) fn generate_sizes_and_urgency(rng: &mut Generator, config: &mut Confi
     config.other_groups.more_memory_timeout = Some(rng.choose(&[60, 300].map(Span::seconds)));
 }
 
+/// Lets the controller remove idle executors in all groups, unless the test case has no engine.
+pub(super) fn enable_scale_in(rng: &mut Generator, case: &mut TestCase) {
+    if case.config.engine == EngineMode::None {
+        return;
+    }
+    case.engine.idle = true;
+    for group in case.config.groups.values_mut() {
+        let timeout = rng.choose(&[5, 60].map(Span::seconds));
+        group.shrink = Shrink::Idle { timeout };
+        group.auto_idle_timeout = rng.percent(80);
+        group.consolidate = rng.percent(80);
+    }
+}
+
 /// Generates the config values that the `outgrown` and `resting` faults need, if the test case has
 /// those faults.
 pub(super) fn generate_for_rare_faults(rng: &mut Generator, config: &mut Config, kinds: &[Kind]) {

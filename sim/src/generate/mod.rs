@@ -86,6 +86,9 @@ pub enum Mix {
     /// Each test case runs self-reporting workers through scale-ins and rollouts. The requested size
     /// is ignored.
     Workers,
+    /// Like [`Swarm`](Self::Swarm), but all groups remove idle executors, with a measured timeout
+    /// and consolidation.
+    ScaleIn,
 }
 
 /// Generates the test case for `seed`. If `size` is `None`, 90% of the test cases are small, 9%
@@ -97,6 +100,11 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
     }
     if *mix == Mix::Workers {
         return workers::test_case(seed);
+    }
+    if *mix == Mix::ScaleIn {
+        let mut case = test_case(seed, size, &Mix::Swarm);
+        config::enable_scale_in(&mut Generator::named_stream(seed, "scale-in"), &mut case);
+        return case;
     }
     let mut rng = Generator(fastrand::Rng::with_seed(seed));
     let size = size.unwrap_or_else(|| match rng.below(100) {
@@ -274,7 +282,7 @@ const PROCESS_KINDS: [Kind; 7] = [
 fn generate_kinds(rng: &mut Generator, mix: &Mix) -> Vec<Kind> {
     match mix {
         Mix::Only(kinds) => kinds.clone(),
-        Mix::Swarm | Mix::Pool | Mix::Workers => {
+        Mix::Swarm | Mix::Pool | Mix::Workers | Mix::ScaleIn => {
             // Usually enable few kinds and occasionally many, because some faults mask others.
             let share = rng.choose(&[2u8, 5, 10, 20, 40]);
             let own_stream_kinds = [

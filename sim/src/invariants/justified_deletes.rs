@@ -116,6 +116,7 @@ impl Invariant for JustifiedDeletes {
                 ..
             } => {
                 check_not_needed(ground_truth, *process, *executor, *rule)?;
+                check_not_last_peer(ground_truth, *process, *executor, *rule)?;
                 if !has_reason(ground_truth, *process, *executor, *rule) {
                     return violated(format!(
                         "executor {executor} was drained under rule {}, but no input justifies it",
@@ -223,6 +224,30 @@ fn is_outdated(ground_truth: &GroundTruth, process: u32, pod: &ActualPod) -> boo
             spec.is_some_and(|spec| template.is_some_and(|template| template != spec.template));
         template_changed && ground_truth.config.group(group).roll.on_change
     })
+}
+
+/// Checks that a group with `consolidate` drains an idle executor only while another one can take
+/// over its data.
+fn check_not_last_peer(
+    ground_truth: &GroundTruth,
+    process: u32,
+    executor: ExecutorId,
+    rule: Why,
+) -> Result {
+    let Some(model) = ground_truth.processes.get(&process) else {
+        return Ok(());
+    };
+    let is_consolidated = model.executors.get(&executor).is_some_and(|record| {
+        ground_truth.config.group(&record.group).consolidate && !record.is_leaving()
+    });
+    let mut others = model.executors.iter().filter(|(id, _)| **id != executor);
+    let has_peer = others.any(|(_, other)| other.registered && other.may_stay());
+    if rule == Why::Shrink2 && is_consolidated && !has_peer {
+        return violated(format!(
+            "executor {executor} was drained for being idle, although it was the last one"
+        ));
+    }
+    Ok(())
 }
 
 /// Checks that a scale-down does not take the group below its target.

@@ -157,6 +157,7 @@ fn convergence_timeout(case: &TestCase) -> Span {
     let ending = &config.ending;
     let failing = &config.failing;
     let idle = config.every_group().map(|group| match group.shrink {
+        Shrink::Idle { .. } if group.auto_idle_timeout => Span::seconds(600).0,
         Shrink::Idle { timeout } => timeout.0,
         Shrink::Asked => 0,
     });

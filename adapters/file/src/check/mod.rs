@@ -299,11 +299,14 @@ fn check_scaling_keys(
              remove the key, since lowering the target is enough",
         );
     }
-    if let (Some(Duration(_)), ShrinkKey::Asked) = (group.idle_timeout, group.shrink) {
-        diagnostics.warn(
-            path.then("idle_timeout"),
-            "has no effect without scale_down: idle",
-        );
+    for (key, is_set) in [
+        ("idle_timeout", group.idle_timeout.is_some()),
+        ("auto_idle_timeout", group.auto_idle_timeout),
+        ("consolidate", group.consolidate),
+    ] {
+        if is_set && group.shrink == ShrinkKey::Asked {
+            diagnostics.warn(path.then(key), "has no effect without scale_down: idle");
+        }
     }
 }
 

@@ -275,6 +275,11 @@ impl Nodes {
         self.known = kept;
     }
 
+    /// SHRINK-2: returns the number of running executors on the node that count toward a target.
+    pub fn running_on(&self, node: &Name) -> u32 {
+        self.running.get(&hash_name(node)).copied().unwrap_or(0)
+    }
+
     /// SHRINK-2: returns whether the zone of any node is known.
     pub fn has_zones(&self) -> bool {
         self.known.values().any(|node| node.zone.is_some())

@@ -2,6 +2,7 @@
 //!
 //! This file applies releases, kills and registrations, and cancels deletes that have failed.
 
+pub(crate) mod idle_timeout;
 pub(crate) mod order;
 pub(crate) mod plan;
 
@@ -121,6 +122,7 @@ impl Reducer<'_> {
                 return false;
             }
             reducer.mark_healthy(id, executor);
+            reducer.record_start_time(executor);
             executor.register(now);
             if executor.class() == Some(Class::Terminating) {
                 drain_on_external_delete(reducer.config, executor);

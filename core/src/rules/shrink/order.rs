@@ -1,5 +1,5 @@
-//! SHRINK-1, SHRINK-2: orders the candidates for removal by rank, by idle time, and so that the
-//! remaining executors stay balanced across zones.
+//! SHRINK-1, SHRINK-2: orders the candidates for removal by rank, by idle time, so that nodes
+//! become empty, and so that the remaining executors stay balanced across zones.
 
 use crate::{
     config::{Config, EngineMode, Shrink},
@@ -61,6 +61,22 @@ impl<'a> Zones<'a> {
             }
         }
     }
+}
+
+/// Sorts idle executors by `keep`, and then so that nodes become empty soonest: first by how many
+/// of the fleet's executors would stay on the node, and then by how many it has now.
+pub(crate) fn emptiest_nodes_first(snapshot: &Snapshot, idle: &mut [(i32, Time, ExecutorId)]) {
+    let node_of = |id: &ExecutorId| snapshot.executors.get(id)?.node.as_ref();
+    let mut removable = BTreeMap::<_, u32>::new();
+    for node in idle.iter().filter_map(|(.., id)| node_of(id)) {
+        *removable.entry(node).or_default() += 1;
+    }
+    idle.sort_by_cached_key(|(keep, _, id)| {
+        let node = node_of(id);
+        let running = node.map_or(0, |node| snapshot.nodes.running_on(node));
+        let removable = node.and_then(|node| removable.get(node)).unwrap_or(&0);
+        (*keep, running.saturating_sub(*removable), running, node)
+    });
 }
 
 /// The sort key for removing excess executors (SHRINK-1, SHRINK-2): by rank, then youngest first,

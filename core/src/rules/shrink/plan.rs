@@ -1,8 +1,11 @@
 //! SHRINK-1, SHRINK-2: selects the executors to remove when a group exceeds its target.
 
-use super::order::{Rank, Zones};
+use super::{
+    idle_timeout::idle_timeout,
+    order::{Rank, Zones, emptiest_nodes_first},
+};
 use crate::{
-    config::{Config, EngineMode, Shrink},
+    config::{Config, EngineMode},
     output::Why,
     plan::WakeReason,
     reconcile::{GroupSummary, Planner},
@@ -193,12 +196,23 @@ impl Planner<'_> {
         }
     }
 
+    /// Returns the number of the fleet's ready executors, less those that this plan may remove.
+    fn remaining_peers(&self) -> u64 {
+        let ready = self.groups.iter().map(|it| u64::from(it.state.tally.ready));
+        let removed = self.plan.released.len() + self.plan.deleted().count();
+        ready.sum::<u64>().saturating_sub(removed as u64)
+    }
+
     /// SHRINK-2, `scale_down: idle`: releases up to `excess` idle executors, lowest `keep` first,
     /// then longest idle.
     fn release_idle(&mut self, summary: &GroupSummary<'_>, mut excess: u64) {
-        let Shrink::Idle { timeout } = self.config.group(summary.group).shrink else {
+        let config = self.config.group(summary.group);
+        let Some(timeout) = idle_timeout(config, summary.state) else {
             return;
         };
+        if config.consolidate {
+            excess = excess.min(self.remaining_peers().saturating_sub(1));
+        }
         let now = self.gate.now;
         let candidates = &summary.state.candidates;
         let idle = || {
@@ -208,23 +222,28 @@ impl Planner<'_> {
         let can_release = self.delete_budget.remaining != Some(0)
             && idle().any(|(_, eligible_at, _)| eligible_at <= now);
         let zones = can_release.then(|| Zones::new(self.snapshot, summary.group));
-        let idle: Box<dyn Iterator<Item = (Time, ExecutorId)>> = match zones.flatten() {
-            None => Box::new(idle().map(|(_, eligible_at, id)| (eligible_at, id))),
-            // Among executors with the same `keep`, release those in the fullest zone first.
-            Some(mut zones) => {
-                let (eligible, others): (Vec<_>, Vec<_>) = idle()
-                    .filter(|(.., id)| !self.is_deleted_by_plan(*id))
-                    .partition(|(_, eligible_at, _)| *eligible_at <= now);
-                let others = others
-                    .into_iter()
-                    .map(|(_, eligible_at, id)| (eligible_at, id));
-                let same_keep = eligible.chunk_by(|(a, ..), (b, ..)| a == b);
-                let balanced = same_keep.flat_map(|same_keep| {
-                    zones.balanced_order(same_keep.iter().map(|(.., id)| *id))
-                });
-                let balanced: Vec<_> = balanced.map(|id| (now, id)).collect();
-                Box::new(others.chain(balanced))
+        let mut zones = zones.flatten();
+        let breaks_ties = zones.is_some() || (can_release && config.consolidate);
+        let idle: Box<dyn Iterator<Item = (Time, ExecutorId)>> = if breaks_ties {
+            let (mut eligible, others): (Vec<_>, Vec<_>) = idle()
+                .filter(|(.., id)| !self.is_deleted_by_plan(*id))
+                .partition(|(_, eligible_at, _)| *eligible_at <= now);
+            if config.consolidate {
+                emptiest_nodes_first(self.snapshot, &mut eligible);
             }
+            let mut ordered: Vec<_> = others.iter().map(|(_, at, id)| (*at, *id)).collect();
+            for same_keep in eligible.chunk_by(|(a, ..), (b, ..)| a == b) {
+                let ids = same_keep.iter().map(|(.., id)| *id);
+                // Among executors with the same `keep`, release those in the fullest zone first.
+                let ids = match &mut zones {
+                    Some(zones) => zones.balanced_order(ids),
+                    None => ids.collect(),
+                };
+                ordered.extend(ids.into_iter().map(|id| (now, id)));
+            }
+            Box::new(ordered.into_iter())
+        } else {
+            Box::new(idle().map(|(_, eligible_at, id)| (eligible_at, id)))
         };
         for (eligible_at, id) in idle {
             if excess == 0 {
