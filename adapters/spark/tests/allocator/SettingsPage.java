@@ -19,7 +19,7 @@ public final class SettingsPage {
         "This page lists all `spark.evenkeel.*` settings. All are optional. Pass them like any Spark setting, for example with `--conf`.",
         "On this page, \"the driver\" is the Spark driver. A duration has a unit, as in `30s` or `2m`, or else it is in seconds.",
         "",
-        "The first four tables apply to the [allocator](spark.md). If one of their values is invalid, or if a `spark.evenkeel.*` name is",
+        "The first five tables apply to the [allocator](spark.md). If one of their values is invalid, or if a `spark.evenkeel.*` name is",
         "unknown, the driver fails at startup with an error that names the setting.",
         "",
         "The [`spark+evenkeel://` masters](spark-master.md) use only two settings from those tables: `logExecutorOutput` and `abortJobs`.",
@@ -46,6 +46,9 @@ public final class SettingsPage {
         break;
       case SPOT:
         print("", "## Spot nodes");
+        break;
+      case COST:
+        print("", "## Cost");
         break;
       case FAILURES:
         print("", "## Failures");

@@ -130,7 +130,8 @@ class Applications(skips.TestCase):
             app.sleep(2)
             self.driver.call("stop application")
             lines = re.findall(r"Evenkeel summary: (.*)", self.log())
-            self.assertEqual([line.partition(":")[0] for line in lines], ["unscheduled", "starting", "registered", "executors lost"])
+            topics = ["unscheduled", "starting", "registered", "executors lost", "idle", "scale-in"]
+            self.assertEqual([line.partition(":")[0] for line in lines], topics)
             self.assertEqual(lines[3], "executors lost: 1 deleted_by_other")
             self.doCleanups()
 

@@ -26,7 +26,8 @@ final class LayeringTest {
 
   @Test
   void theAllocatorDoesNotUseTheMasters() throws IOException {
-    assertUsesOnly(SOURCES.resolve("allocator"), "allocator", "common");
+    assertUsesOnly(SOURCES.resolve("allocator"), "agent", "allocator", "common");
+    assertUsesOnly(SOURCES.resolve("agent"), "agent", "common");
     assertUsesOnly(Path.of("src/main/java/dev/evenkeel/spark"), "allocator", "common");
   }
 
@@ -41,7 +42,13 @@ final class LayeringTest {
   void onlyTheEntryPointsAreOutsideTheSubPackages() throws IOException {
     try (Stream<Path> entries = Files.list(SOURCES)) {
       assertEquals(
-          Set.of("allocator", "common", "master", "EvenkeelClusterManager.java", "Standby.java"),
+          Set.of(
+              "agent",
+              "allocator",
+              "common",
+              "master",
+              "EvenkeelClusterManager.java",
+              "Standby.java"),
           entries.map(entry -> entry.getFileName().toString()).collect(Collectors.toSet()));
     }
   }

@@ -260,6 +260,7 @@ final class AllocatorPods implements ExecutorProvider {
     // An executor that is not drained still works until its pod is gone.
     group.put("replace", policies.replacesEarly ? "at_once" : "after_termination")
         .put("replace_before_disruption", policies.replacesEarly && policies.drainsDisrupted);
+    ScaleIn.configure(conf, group);
     ObjectNode pod = template.toJson();
     if (!policies.logsExecutorOutput) {
       // Keep Kubernetes' default, so that no output is copied into the pod's status either.

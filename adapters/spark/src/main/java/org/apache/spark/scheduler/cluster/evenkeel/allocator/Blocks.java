@@ -12,6 +12,7 @@ import org.apache.spark.MapOutputTrackerMaster;
 import org.apache.spark.SparkContext;
 import org.apache.spark.rdd.RDD;
 import org.apache.spark.scheduler.MapStatus;
+import org.apache.spark.scheduler.cluster.evenkeel.agent.AgentSetup;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
 import org.apache.spark.storage.BlockManagerId;
 import org.apache.spark.storage.BlockManagerMaster;
@@ -157,6 +158,36 @@ final class Blocks {
       bytes.merge(storage.blockManagerId().executorId(), storage.diskUsed(), Long::sum);
     }
     return bytes;
+  }
+
+  /** Returns what each executor holds, without the limits of its local directories. */
+  Map<String, Holdings.Holding> holdings(OutputSizes sizes) {
+    Map<String, Holdings.Holding> holdings = new HashMap<>();
+    // A task that misses a block while it moves computes the block again, which a local checkpoint doesn't allow.
+    Set<Integer> checkpoints = new HashSet<>(localCheckpoints(sc, true));
+    checkpoints.addAll(localCheckpoints(sc, false));
+    for (var storage : master.getStorageStatus()) {
+      Holdings.Holding holding = new Holdings.Holding();
+      holding.cacheLimit = storage.maxMem();
+      Scala.toMap(storage.rddBlocks()).forEach((block, status) -> {
+        holding.cacheBytes += status.memSize();
+        holding.diskBytes += status.diskSize();
+        holding.isPinned |= !migrates("rddBlocks") || checkpoints.contains(block.asRDDId().get().rddId());
+      });
+      holdings.put(storage.blockManagerId().executorId(), holding);
+    }
+    if (!sc.shuffleDriverComponents().supportsReliableStorage()) {
+      // Another shuffle manager may keep its files where Spark's migration doesn't find them.
+      boolean canMove = migratesOutputs() && AgentSetup.usesSortShuffle(sc.conf());
+      List<MapStatus> outputs = new ArrayList<>();
+      forEachOutput((shuffle, status) -> outputs.add(status));
+      for (MapStatus output : outputs) {
+        Holdings.Holding holding = holdings.computeIfAbsent(output.location().executorId(), id -> new Holdings.Holding());
+        holding.diskBytes += Math.max(1, sizes.of(output.mapId()));
+        holding.isPinned |= !canMove;
+      }
+    }
+    return holdings;
   }
 
   /** Returns each executor's storage memory. The result is empty if Spark would move every block that it evicts to disk. */

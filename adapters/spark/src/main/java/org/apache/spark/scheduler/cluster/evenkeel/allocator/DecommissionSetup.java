@@ -71,11 +71,15 @@ final class DecommissionSetup {
   static List<String> warnings(SparkConf conf) {
     Policies policies = new Policies(conf);
     List<String> warnings = new ArrayList<>();
+    if (conf.getBoolean(Policies.SCALE_IN, false) && !policies.scalesIn) {
+      warnings.add(Policies.SCALE_IN + " has no effect without "
+          + (conf.getBoolean("spark.dynamicAllocation.enabled", false) ? "lossless decommissioning" : "spark.dynamicAllocation.enabled"));
+    }
     if (!policies.decommissions) {
       if (conf.getBoolean(Policies.DECOMMISSION, false) && !policies.drainsDisrupted) {
         warnings.add(Policies.DECOMMISSION + " has no effect, because " + Policies.PREFIX + "drainDisrupted is false");
       } else {
-        Stream.of(Policies.GRACE_PERIOD, Policies.ON_SIGNAL).filter(conf::contains)
+        Stream.of(Policies.GRACE_PERIOD, Policies.ON_SIGNAL, Policies.REROUTE).filter(conf::contains)
             .forEach(key -> warnings.add(key + " has no effect without " + Policies.DECOMMISSION));
       }
       return warnings;

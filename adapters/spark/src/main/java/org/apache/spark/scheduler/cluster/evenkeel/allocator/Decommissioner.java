@@ -22,6 +22,7 @@ import org.apache.spark.scheduler.MapStatus;
 import org.apache.spark.scheduler.TaskInfo;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
 import org.apache.spark.scheduler.TaskSetManager;
+import org.apache.spark.scheduler.cluster.evenkeel.agent.Agents;
 import org.apache.spark.scheduler.cluster.evenkeel.common.ExecutorTracker;
 import org.apache.spark.scheduler.cluster.evenkeel.common.FleetManager;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Groups;
@@ -54,6 +55,8 @@ final class Decommissioner implements TaskResults.Handler {
     final Set<Integer> shuffles = new HashSet<>();
     /** The running tasks that may know the old locations of these outputs. */
     Set<Long> readers = new HashSet<>();
+    /** The announcement that the executors of those tasks have to confirm. */
+    long move;
     int cachedBlocks;
     int peakCachedBlocks;
     /** Null until the executor has been seen registered. */
@@ -76,6 +79,7 @@ final class Decommissioner implements TaskResults.Handler {
   private final TargetFloors targets;
   private final Timer timer;
   private final Blocks blocks;
+  private final Agents agents;
   private final AbortableTasks abortable;
   private final OutputSizes outputSizes;
   private final Duration gracePeriod;
@@ -88,6 +92,8 @@ final class Decommissioner implements TaskResults.Handler {
   private final Map<String, Leaving> leaving = new HashMap<>();
   /** The executors that are about to leave, and that must not lose a block. */
   private final Set<String> optional = ConcurrentHashMap.newKeySet();
+  /** Those of them that leave only because they are idle, and the ones that have begun to. */
+  private final Set<String> idle = ConcurrentHashMap.newKeySet();
   /** The executors whose pods the cluster is removing. */
   private final Set<String> disrupted = ConcurrentHashMap.newKeySet();
   /** The totals for the summary. Only the timer's thread writes them. */
@@ -112,6 +118,11 @@ final class Decommissioner implements TaskResults.Handler {
     scheduler.sc().addSparkListener(outputSizes);
     this.gracePeriod = new Policies(scheduler.sc().conf()).decommissionGracePeriod;
     this.hooksSignal = new Policies(scheduler.sc().conf()).decommissionsOnSignal;
+    this.agents = new Agents(scheduler);
+    if (new Policies(scheduler.sc().conf()).reroutes) {
+      agents.start(timer, executors::isLost);
+    }
+    LocationBroadcasts.install(scheduler.sc(), timer);
     DecommissionSetup.configureExecutors(scheduler.sc(), manager.requests);
     timer.every(POLL_INTERVAL, this::poll);
   }
@@ -144,6 +155,22 @@ final class Decommissioner implements TaskResults.Handler {
     optional.add(id);
   }
 
+  /** Like {@link #keepBlocksOf}, and sends the blocks only to peers that {@link Holdings} accepts. */
+  void onIdle(String id) {
+    idle.add(id);
+    keepBlocksOf(id);
+  }
+
+  /** Returns what each executor holds, and its room for more. Any thread may call this. */
+  Holdings holdings() {
+    Map<String, Holdings.Holding> holdings = blocks.holdings(outputSizes);
+    holdings.forEach((id, holding) -> {
+      holding.diskLimit = diskLimit(id);
+      holding.disk = agents.diskOf(id);
+    });
+    return new Holdings(holdings);
+  }
+
   /**
    * Doesn't count the failures that come from keeping an executor alive. A disrupted pod's sidecars may have exited, and a task
    * cannot store a block on an executor that is migrating. Under Spark's allocator, such a task would be lost with the executor.
@@ -172,6 +199,7 @@ final class Decommissioner implements TaskResults.Handler {
       leaving.computeIfAbsent(id, key -> new Leaving(id, new Departure(Timer.nowMs(), gracePeriod, kind), null));
     }
     optional.removeIf(executors::isLost);
+    idle.removeIf(executors::isLost);
     disrupted.removeIf(executors::isLost);
     formerPeers.removeIf(executors::isLost);
     for (Leaving executor : List.copyOf(leaving.values())) {
@@ -223,6 +251,9 @@ final class Decommissioner implements TaskResults.Handler {
         continue;
       }
       record(executor, outputs.get(executor.id), cachedBlocks, tasks);
+      if (executor.departure.isRedirected()) {
+        executor.readers.removeIf(task -> followsMove(executor, task, tasks.executorOf(task), managers));
+      }
       Departure.State state = new Departure.State();
       state.isReplaced = peersByProfile.getOrDefault(group.profile.id(), 0) >= group.target;
       state.hasPeer = !recipients.isEmpty();
@@ -262,12 +293,27 @@ final class Decommissioner implements TaskResults.Handler {
     }
   }
 
+  /** Returns whether the task has confirmed that it fetches the executor's map outputs from their new locations. */
+  private boolean followsMove(Leaving executor, long task, String reader, Map<String, BlockManagerId> managers) {
+    BlockManagerId source = managers.get(executor.id);
+    BlockManagerId destination = managers.get(reader);
+    // With the host's network, Spark reads the files of an executor on the same node directly.
+    return source != null && destination != null && !source.host().equals(destination.host()) && agents.follows(reader, task, executor.move);
+  }
+
   /** Returns the peers that have room for the blocks that are still to move. */
   private Set<String> recipients(Set<String> peers) {
     Set<String> candidates = new HashSet<>(peers);
     candidates.removeAll(formerPeers);
     if (leaving.values().stream().allMatch(executor -> executor.departure.isMigrating())) {
       return candidates;
+    }
+    if (leaving.values().stream().anyMatch(executor -> idle.contains(executor.id) && !executor.departure.isMigrating())) {
+      Set<String> fitting = holdings().recipients(leaving.keySet(), candidates);
+      // An executor that has a deadline needs a peer more than the idle one needs a large margin.
+      if (!fitting.isEmpty() || idle.containsAll(leaving.keySet())) {
+        return fitting;
+      }
     }
     // Spark would try every peer, and so would save blocks that a cautious estimate of the room gives up.
     if (migratesOnItsOwn && leaving.values().stream().noneMatch(executor -> executor.departure.isOptional())) {
@@ -319,11 +365,14 @@ final class Decommissioner implements TaskResults.Handler {
         break;
       case MIGRATE:
         LOG.info("Executor {} starts to migrate {}", executor.id, Summary.count(executor.state.blocks(), "block"));
+        // Blocks that have moved stay available to running tasks, even if the executor is killed before the last one has.
+        agents.announceMove(executor.id);
         blocks.migrate(executor.id);
         break;
       case REDIRECT_READERS:
         if (!executor.shuffles.isEmpty()) {
           executor.readers = ShuffleReaders.redirect(scheduler).of(executor.shuffles);
+          executor.move = agents.announceMove(executor.id);
           if (executor.departure.isRedirected()) {
             LOG.info("Executor {} has migrated its map outputs, and waits for {} that may read from it", executor.id,
                 Summary.count(executor.readers.size(), "task"));

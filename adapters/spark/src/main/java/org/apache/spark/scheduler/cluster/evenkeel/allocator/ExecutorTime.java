@@ -22,6 +22,7 @@ final class ExecutorTime {
   private final Phase registered = new Phase();
   private long sampledAtMs;
   private long peak;
+  private long registrations;
 
   ExecutorTime(long nowMs) {
     sampledAtMs = nowMs;
@@ -33,8 +34,15 @@ final class ExecutorTime {
     sampledAtMs = Math.max(sampledAtMs, nowMs);
     unscheduled.advance(elapsed, count(groups, "waiting_for_schedule"));
     starting.advance(elapsed, count(groups, "starting") + count(groups, "waiting_for_registration"));
+    registrations += Math.max(0, registeredExecutors - registered.executors);
     registered.advance(elapsed, registeredExecutors);
     peak = Math.max(peak, registeredExecutors);
+  }
+
+  synchronized long meanStartupMs() {
+    // Executors that are still starting have contributed a part of their time.
+    long executors = registrations + unscheduled.executors + starting.executors;
+    return registrations == 0 ? 0 : Math.round(1000 * (unscheduled.seconds + starting.seconds) / executors);
   }
 
   private static long count(JsonNode groups, String reason) {

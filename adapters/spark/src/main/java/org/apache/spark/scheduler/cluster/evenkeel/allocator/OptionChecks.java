@@ -1,6 +1,7 @@
 package org.apache.spark.scheduler.cluster.evenkeel.allocator;
 
 import java.io.IOException;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -21,9 +22,11 @@ final class OptionChecks {
   static final List<String> MEMORY = List.of("Exclusions", "ExecutorSupply", "MemoryDiagnosis", "MemoryGrowth", "TaskPlacement");
   static final List<String> DECOMMISSION =
       List.of("AbortableTasks", "AdmittedPods", "Decommissioner", "OutputSizes", "PeerList", "ShuffleReaders");
+  static final List<String> REROUTE = List.of("../agent/Agent", "../agent/Agents", "../agent/ReroutingClient");
+  static final List<String> SCALE_IN = List.of("ScaleIn");
   private static final String PACKAGE = OptionChecks.class.getPackageName().replace('.', '/') + "/";
 
-  /** Returns what Spark lacks for the classes with these simple names, or null. */
+  /** Returns what Spark lacks for the classes with these paths, which are relative to this package, or null. */
   interface Check {
     String problem(List<String> classes);
   }
@@ -58,6 +61,16 @@ final class OptionChecks {
       conf.set(Policies.DECOMMISSION, "false");
       warnings.add(describe(Policies.DECOMMISSION, problem));
     }
+    problem = new Policies(conf).reroutes ? check.problem(REROUTE) : null;
+    if (problem != null) {
+      conf.set(Policies.REROUTE, "false");
+      warnings.add(describe(Policies.REROUTE, problem));
+    }
+    problem = new Policies(conf).scalesIn ? check.problem(SCALE_IN) : null;
+    if (problem != null) {
+      conf.set(Policies.SCALE_IN, "false");
+      warnings.add(describe(Policies.SCALE_IN, problem));
+    }
     return warnings;
   }
 
@@ -67,7 +80,7 @@ final class OptionChecks {
 
   /** Checks the classes against the running Spark. */
   static String problem(List<String> classes) {
-    Set<String> names = Stream.concat(SHARED.stream(), classes.stream()).map(name -> PACKAGE + name)
+    Set<String> names = Stream.concat(SHARED.stream(), classes.stream()).map(name -> URI.create(PACKAGE).resolve(name).getPath())
         .collect(Collectors.toCollection(HashSet::new));
     names.add(RunningTasks.class.getName().replace('.', '/'));
     try {

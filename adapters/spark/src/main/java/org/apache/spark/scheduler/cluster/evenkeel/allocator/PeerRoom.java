@@ -63,6 +63,16 @@ final class PeerRoom {
     }
     // The blocks of an executor fit into an empty one with the same limit, whatever that limit is.
     List<String> empty = select(peers, peer -> peer.used == 0 && peer.limit >= fullest.limit);
+    Set<String> fitting = spread(total, peers);
+    boolean hasEnoughEmpty = empty.size() >= leaving.stream().filter(storage -> storage.used > 0).count();
+    return fitting.isEmpty() && hasEnoughEmpty ? Set.copyOf(empty) : fitting;
+  }
+
+  /** Returns the largest set of peers that can take {@code total} more bytes and stay well below their limits. */
+  static Set<String> spread(long total, Map<String, Storage> peers) {
+    if (total == 0) {
+      return peers.keySet();
+    }
     for (int count = peers.size(); count > 0; count--) {
       // A fast peer receives more than its share.
       long share = Math.min(total, 2 * total / count);
@@ -71,7 +81,7 @@ final class PeerRoom {
         return Set.copyOf(fitting);
       }
     }
-    return empty.size() >= leaving.stream().filter(storage -> storage.used > 0).count() ? Set.copyOf(empty) : Set.of();
+    return Set.of();
   }
 
   private static List<String> select(Map<String, Storage> peers, Predicate<Storage> test) {

@@ -36,6 +36,11 @@ final class PhaseSampler {
     return time.lines();
   }
 
+  /** Returns the mean time from the creation of a pod until its executor registers, or 0 if none has. */
+  long meanStartupMs() {
+    return time.meanStartupMs();
+  }
+
   private void poll() {
     if (Timer.nowMs() - noticedAtMs < NOTICE_LAG_MS || !manager.groups.active().stream().allMatch(this::isAtTarget)) {
       manager.fleet.withStatus(status -> groups = status.path("groups"));

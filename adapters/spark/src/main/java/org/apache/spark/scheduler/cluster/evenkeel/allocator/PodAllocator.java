@@ -153,7 +153,10 @@ public final class PodAllocator {
     sc = scheduler.sc();
     // Spark has read both by now. An application may reuse its settings for another SparkContext.
     conf.remove(WATCHER).remove(POLLING);
-    summary.add(new PhaseSampler(manager, backend)::lines);
+    PhaseSampler phases = new PhaseSampler(manager, backend);
+    summary.add(phases::lines);
+    Activity activity = new Activity(sc, manager.timer, phases::meanStartupMs);
+    sc.addSparkListener(activity);
     summary.add(losses::lines);
     executors = manager.attach(backend, scheduler, backend::doRemoveExecutor, this::onLoss);
     List<TaskResults.Handler> handlers = new ArrayList<>();
@@ -164,6 +167,9 @@ public final class PodAllocator {
       decommissioner = new Decommissioner(backend, scheduler, manager, executors, targetFloors, admitted, migratesOnItsOwn);
       summary.add(decommissioner::lines);
       handlers.add(decommissioner);
+      if (new Policies(conf).scalesIn) {
+        new ScaleIn(backend, scheduler, manager, decommissioner, activity).start();
+      }
     }
     pods.fallback.report(manager, summary);
     executors.setDisruptionHandler(new PodDisruptions(conf, executors, decommissioner, manager.timer, id -> pod(id).get())::onDisrupted);
@@ -175,6 +181,10 @@ public final class PodAllocator {
       // A task that runs out of memory on a leaving executor needs a larger one too.
       handlers.add(0, growth);
     }
+    summary.add(activity::lines);
+    PeakMemory peaks = new PeakMemory(manager.groups);
+    sc.addSparkListener(peaks);
+    summary.add(peaks::lines);
     if (!handlers.isEmpty()) {
       TaskResults.install(scheduler, handlers);
     }

@@ -1,6 +1,8 @@
 package org.apache.spark.scheduler.cluster.evenkeel.allocator;
 
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -27,6 +29,7 @@ final class ShuffleReaders {
   }
 
   private final Set<StageTasks> stages = new HashSet<>();
+  private final Map<Long, String> executors = new HashMap<>();
   private final Set<String> busyExecutors = new HashSet<>();
   private final Set<String> cachingExecutors = new HashSet<>();
   private final Set<String> broadcastingExecutors = new HashSet<>();
@@ -68,6 +71,7 @@ final class ShuffleReaders {
       // This includes a task whose result the driver is still fetching from the executor.
       if (task.running()) {
         stage.ids.add(task.taskId());
+        executors.put(task.taskId(), task.executorId());
         busyExecutors.add(task.executorId());
         if (isCaching) {
           cachingExecutors.add(task.executorId());
@@ -102,6 +106,11 @@ final class ShuffleReaders {
   static Stream<RDDInfo> rdds(Stage stage) {
     Object rdds = Scala.getIfPresent(stage.latestInfo(), "rddInfos");
     return rdds == null ? Stream.empty() : Scala.toList((Iterable<?>) rdds).stream().map(RDDInfo.class::cast);
+  }
+
+  /** Returns the executor of a running task. */
+  String executorOf(long task) {
+    return executors.get(task);
   }
 
   boolean isCaching(String executor) {

@@ -15,6 +15,8 @@ public final class Policies {
   public static final String DECOMMISSION = PREFIX + "decommission.enabled";
   public static final String GRACE_PERIOD = PREFIX + "decommission.gracePeriod";
   public static final String ON_SIGNAL = PREFIX + "decommission.onSignal";
+  public static final String REROUTE = PREFIX + "decommission.reroute";
+  public static final String SCALE_IN = PREFIX + "scaleIn.enabled";
   private static final Duration MIN_RETRY_DELAY = Duration.ofSeconds(1);
 
   /** Whether Evenkeel runs as the allocator of a {@code k8s://} application, rather than as its master. */
@@ -28,6 +30,8 @@ public final class Policies {
   /** Whether executors can also decommission themselves. {@code DecommissionSetup} derives the default. */
   public final boolean decommissionsOnSignal;
   public final Duration decommissionGracePeriod;
+  public final boolean reroutes;
+  public final boolean scalesIn;
   public final boolean replacesEarly;
   public final boolean createsConcurrently;
   public final boolean logsExecutorOutput;
@@ -49,7 +53,10 @@ public final class Policies {
     discountsFailures = conf.getBoolean(PREFIX + "discountFailures", true);
     avoidsFailingNodes = conf.getBoolean(AVOID_FAILING_NODES, true);
     drainsDisrupted = conf.getBoolean(PREFIX + "drainDisrupted", true);
-    decommissions = conf.getBoolean(DECOMMISSION, false) && isAllocator && drainsDisrupted;
+    boolean wantsScaleIn = conf.getBoolean(SCALE_IN, false) && conf.getBoolean("spark.dynamicAllocation.enabled", false);
+    decommissions = conf.getBoolean(DECOMMISSION, wantsScaleIn) && isAllocator && drainsDisrupted;
+    scalesIn = wantsScaleIn && decommissions;
+    reroutes = conf.getBoolean(REROUTE, true) && decommissions;
     decommissionsOnSignal = conf.getBoolean(ON_SIGNAL, false) && decommissions;
     decommissionGracePeriod = positiveDuration(conf, GRACE_PERIOD, "2m");
     replacesEarly = conf.getBoolean(PREFIX + "replaceEarly", true);

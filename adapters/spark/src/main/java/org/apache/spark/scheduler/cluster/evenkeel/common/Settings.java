@@ -2,6 +2,7 @@ package org.apache.spark.scheduler.cluster.evenkeel.common;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.spark.SparkConf;
@@ -9,7 +10,7 @@ import org.apache.spark.SparkConf;
 /** Lists all {@code spark.evenkeel.*} settings. */
 public final class Settings {
   /** The sections of docs/spark-settings.md. */
-  enum Topic { MEMORY, SPOT, FAILURES, PODS, BINARY, POOL, OUTPUT }
+  enum Topic { MEMORY, SPOT, COST, FAILURES, PODS, BINARY, POOL, OUTPUT }
 
   /** One row of docs/spark-settings.md. The default and the description are Markdown. */
   static final class Setting {
@@ -35,7 +36,7 @@ public final class Settings {
       new Setting(Topic.MEMORY, "executor.maxMemory", "none",
           "Lets executors [grow when they run out of memory](spark-memory.md). The value is the most memory that an executor's "
               + "pod may have, including the overhead. A number without a unit is in MiB."),
-      new Setting(Topic.SPOT, "decommission.enabled", "`false`",
+      new Setting(Topic.SPOT, "decommission.enabled", "`false`, or `true` with `scaleIn.enabled`",
           "If `true`, an executor that is evicted or scaled in [finishes its tasks and moves its "
               + "data](spark-spot.md#lossless-decommissioning) before it exits. It has no effect if `drainDisrupted` is `false`."),
       new Setting(Topic.SPOT, "decommission.gracePeriod", "`2m`",
@@ -45,6 +46,9 @@ public final class Settings {
       new Setting(Topic.SPOT, "decommission.onSignal", "as `spark.decommission.enabled`",
           "With `decommission.enabled`, an executor follows Spark's own decommissioning when [the kubelet ends its "
               + "pod](spark-spot.md#nodes-that-shut-down-without-a-deletion) without a deletion, as on GKE's spot nodes."),
+      new Setting(Topic.SPOT, "decommission.reroute", "`true`",
+          "With `decommission.enabled`, [running tasks follow the blocks that move](spark-spot.md#running-tasks-follow-the-blocks). If "
+              + "`false`, no code of Evenkeel runs in the executors, and an executor that leaves waits for the tasks that may read from it."),
       new Setting(Topic.SPOT, "fallback.node.selector.", "none",
           "Selects the [fallback nodes](spark-spot.md#fall-back-to-on-demand-nodes), which executors use when their preferred "
               + "nodes are unavailable. The setting gives the node label `LABEL` this value in the node selector. The value `-` removes "
@@ -55,6 +59,9 @@ public final class Settings {
       new Setting(Topic.SPOT, "fallback.after", "`5m`",
           "A pod may wait this long for a preferred node before Evenkeel uses the fallback nodes. While evicted executors need a place "
               + "for their data, the wait is at most an eighth of `decommission.gracePeriod`. The value must be between `1s` and `365d`."),
+      new Setting(Topic.COST, "scaleIn.enabled", "`false`",
+          "If `true`, an application with dynamic allocation [gives idle executors back](spark-cost.md) even if they hold shuffle data or "
+              + "cached blocks. Their data moves to the executors that stay."),
       new Setting(Topic.FAILURES, "maxFreeRetries", "`3`",
           "A task may be interrupted by this many [node losses](spark.md#task-failures) without them counting toward "
               + "`spark.task.maxFailures`. With `0`, all of them count, as in Spark. That is the default if "
@@ -126,11 +133,11 @@ public final class Settings {
         .filter(name -> find(name).isEmpty()).map(name -> Policies.PREFIX + name).sorted().collect(Collectors.toList());
   }
 
-  /** Returns the application's keys that enable or configure memory growth, decommissioning or the fallback. */
+  /** Returns the application's keys that enable or configure memory growth, decommissioning, the fallback or scale-in. */
   public static List<String> optionalFeatures(SparkConf conf) {
     return Stream.of(conf.getAllWithPrefix(Policies.PREFIX)).filter(setting -> !setting._2().strip().equalsIgnoreCase("false"))
         .map(setting -> setting._1())
-        .filter(name -> find(name).filter(setting -> setting.topic == Topic.MEMORY || setting.topic == Topic.SPOT).isPresent())
+        .filter(name -> find(name).filter(setting -> Set.of(Topic.MEMORY, Topic.SPOT, Topic.COST).contains(setting.topic)).isPresent())
         .map(name -> Policies.PREFIX + name).sorted().collect(Collectors.toList());
   }
 

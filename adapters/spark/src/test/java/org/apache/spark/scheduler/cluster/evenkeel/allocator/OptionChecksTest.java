@@ -16,6 +16,16 @@ final class OptionChecksTest {
   void apacheSparkHasEverything() {
     assertNull(OptionChecks.problem(OptionChecks.MEMORY));
     assertNull(OptionChecks.problem(OptionChecks.DECOMMISSION));
+    assertNull(OptionChecks.problem(OptionChecks.REROUTE));
+    assertNull(OptionChecks.problem(OptionChecks.SCALE_IN));
+  }
+
+  @Test
+  void decommissioningStaysOnWithoutRerouting() {
+    SparkConf conf = conf(Policies.DECOMMISSION, "true");
+    List<String> warnings = OptionChecks.apply(conf, classes -> classes == OptionChecks.REROUTE ? "it lacks a method" : null);
+    assertContains(Policies.REROUTE + " is turned off", warnings.get(0));
+    assertEquals(List.of(true, false), List.of(new Policies(conf).decommissions, new Policies(conf).reroutes));
   }
 
   @Test

@@ -52,6 +52,28 @@ final class SettingsTest {
   }
 
   @Test
+  void scaleInNeedsDynamicAllocationAndEnablesDecommissioning() {
+    SparkConf conf = conf(Policies.SCALE_IN, "true");
+    assertFalse(new Policies(conf).decommissions);
+    assertContains("no effect without spark.dynamicAllocation.enabled", DecommissionSetup.warnings(conf).toString());
+    conf.set("spark.dynamicAllocation.enabled", "true");
+    assertEquals(List.of(true, true), List.of(new Policies(conf).scalesIn, new Policies(conf).decommissions));
+    assertEquals(List.of(), DecommissionSetup.warnings(conf));
+    conf.set(Policies.DECOMMISSION, "false");
+    assertContains("no effect without lossless decommissioning", DecommissionSetup.warnings(conf).toString());
+  }
+
+  @Test
+  void anApplicationsIdleTimeoutReplacesTheMeasuredOne() {
+    SparkConf conf = conf(Policies.SCALE_IN, "true").set("spark.dynamicAllocation.enabled", "true");
+    ObjectNode group = (ObjectNode) json("");
+    ScaleIn.configure(conf, group);
+    assertEquals(json("'scale_down': 'idle', 'consolidate': true, 'auto_idle_timeout': true, 'idle_timeout': '60s'"), group);
+    ScaleIn.configure(conf.set("spark.dynamicAllocation.executorIdleTimeout", "5m"), group);
+    assertEquals(json("'scale_down': 'idle', 'consolidate': true, 'auto_idle_timeout': false, 'idle_timeout': '300s'"), group);
+  }
+
+  @Test
   void decommissioningKeepsTheHooksOfTheTemplate() {
     String start = "'postStart': {'exec': {'command': ['prepare']}}, ";
     String sleep = "'preStop': {'exec': {'command': ['sleep', '120']}}";

@@ -1,0 +1,150 @@
+package org.apache.spark.scheduler.cluster.evenkeel.agent;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.apache.spark.MapOutputTrackerMaster;
+import org.apache.spark.rpc.RpcCallContext;
+import org.apache.spark.rpc.RpcEndpoint;
+import org.apache.spark.rpc.RpcEnv;
+import org.apache.spark.scheduler.TaskSchedulerImpl;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Timer;
+import org.apache.spark.storage.BlockManagerId;
+import org.slf4j.Logger;
+import scala.Option;
+import scala.PartialFunction;
+import scala.runtime.AbstractPartialFunction;
+import scala.runtime.BoxedUnit;
+
+/**
+ * The driver's side of the executors' {@link Agent}s. Until {@link #start} is called, no executor
+ * has one.
+ */
+public final class Agents {
+  private static final Logger LOG = Loggers.of(Agents.class);
+  private static final Duration PRUNE_INTERVAL = Duration.ofSeconds(10);
+
+  /** A new executor's agent has usually polled before the executor gets a task. */
+  private static final long SILENCE_MS = 5000;
+
+  private final TaskSchedulerImpl scheduler;
+  private final MoveLog log = new MoveLog();
+  private final Map<String, Disk> disks = new ConcurrentHashMap<>();
+
+  /** Since when a leaving executor has waited for each executor without an agent. */
+  private final Map<String, Long> silentSinceMs = new ConcurrentHashMap<>();
+
+  /** Why executors have no agent, or null if that needs no message or has had one. */
+  private volatile String problem;
+
+  public Agents(TaskSchedulerImpl scheduler) {
+    this.scheduler = scheduler;
+  }
+
+  /** Makes executors start their agents. Call this before the first executor starts. */
+  public void start(Timer timer, Predicate<String> hasEnded) {
+    String conflict = AgentSetup.conflict(scheduler.sc().conf());
+    if (conflict != null) {
+      LOG.info("Running tasks don't follow blocks that move, because {} is set", conflict);
+      return;
+    }
+    problem = "Evenkeel's jar is not on its class path";
+    scheduler.sc().env().rpcEnv().setupEndpoint(Messages.ENDPOINT, new Endpoint());
+    AgentSetup.configureExecutors(scheduler.sc().conf());
+    timer.every(
+        PRUNE_INTERVAL,
+        () -> {
+          log.prune(hasEnded, Timer.nowMs());
+          disks.keySet().removeIf(hasEnded);
+          silentSinceMs.keySet().removeIf(hasEnded);
+        });
+  }
+
+  /**
+   * Makes the agents look up each block that is addressed to this executor. Returns the version for
+   * {@link #follows}.
+   */
+  public long announceMove(String executor) {
+    return log.add(executor, Timer.nowMs());
+  }
+
+  /**
+   * Returns whether a running task no longer reads from the places that blocks had left before that
+   * announcement.
+   */
+  public boolean follows(String executor, long task, long version) {
+    String reason = problem;
+    if (reason != null
+        && !log.hasAgent(executor)
+        && Timer.nowMs() - silentSinceMs.computeIfAbsent(executor, id -> Timer.nowMs())
+            >= SILENCE_MS) {
+      problem = null;
+      LOG.warn(
+          "The tasks of executor {} can't follow blocks that move, because {}. Executors that leave wait until such tasks have ended",
+          executor,
+          reason);
+    }
+    return log.follows(executor, task, version);
+  }
+
+  /** Returns the disk that the executor's agent has last reported, or null. */
+  public Disk diskOf(String executor) {
+    return disks.get(executor);
+  }
+
+  private Object reply(Object[] message) {
+    switch ((String) message[0]) {
+      case Messages.POLL:
+        disks.put((String) message[1], new Disk((String) message[4], (Long) message[5]));
+        return log.onPoll(
+                (String) message[1],
+                (Long) message[2],
+                (Long) message[3],
+                scheduler.nextTaskId().get())
+            .encode();
+      case Messages.LOCATE:
+        return locate((int[]) message[1], (long[]) message[2]);
+      case Messages.PROBLEM:
+        problem = problem == null ? null : (String) message[2];
+        return true;
+      default:
+        throw new IllegalArgumentException("Unknown message " + message[0]);
+    }
+  }
+
+  private BlockManagerId[] locate(int[] shuffles, long[] maps) {
+    MapOutputTrackerMaster tracker = scheduler.mapOutputTracker();
+    BlockManagerId[] locations = new BlockManagerId[maps.length];
+    for (int index = 0; index < maps.length; index++) {
+      Option<BlockManagerId> location = tracker.getMapOutputLocation(shuffles[index], maps[index]);
+      locations[index] = location.isDefined() ? location.get() : null;
+    }
+    return locations;
+  }
+
+  /** Takes no lock of the scheduler, because it shares Spark's RPC threads. */
+  private final class Endpoint implements RpcEndpoint {
+    @Override
+    public RpcEnv rpcEnv() {
+      return scheduler.sc().env().rpcEnv();
+    }
+
+    @Override
+    public PartialFunction<Object, BoxedUnit> receiveAndReply(RpcCallContext context) {
+      return new AbstractPartialFunction<>() {
+        @Override
+        public boolean isDefinedAt(Object message) {
+          return message instanceof Object[];
+        }
+
+        @Override
+        public BoxedUnit apply(Object message) {
+          context.reply(reply((Object[]) message));
+          return BoxedUnit.UNIT;
+        }
+      };
+    }
+  }
+}

@@ -1,0 +1,48 @@
+package org.apache.spark.scheduler.cluster.evenkeel.agent;
+
+/**
+ * The messages between the agents and the driver. They travel as arrays of JDK and Spark types,
+ * because Spark's RPC can't load a class from a jar that the application has added.
+ */
+final class Messages {
+  /**
+   * The number changes with the format, so that an agent from another release finds no endpoint and
+   * stays off.
+   */
+  static final String ENDPOINT = "evenkeel-agents-1";
+
+  /**
+   * Has the executor, the versions that it has seen and settled at, and its {@link Disk}. The reply
+   * is {@link Moves}.
+   */
+  static final String POLL = "poll";
+
+  /**
+   * Has the ids of shuffles and of their map outputs. The reply has a location or null for each.
+   */
+  static final String LOCATE = "locate";
+
+  /** Has the executor, and the reason why its agent is off. */
+  static final String PROBLEM = "problem";
+
+  /** The part of the {@link MoveLog} that an agent has not seen. */
+  static final class Moves {
+    final long version;
+    final String[] executors;
+
+    Moves(long version, String[] executors) {
+      this.version = version;
+      this.executors = executors;
+    }
+
+    static Moves decode(Object[] fields) {
+      return new Moves((Long) fields[0], (String[]) fields[1]);
+    }
+
+    Object[] encode() {
+      return new Object[] {version, executors};
+    }
+  }
+
+  private Messages() {}
+}

@@ -1,0 +1,85 @@
+package org.apache.spark.scheduler.cluster.evenkeel.agent;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * The driver's numbered list of executors whose map outputs move, and how far each agent has got
+ * with it. This class does no I/O.
+ *
+ * <p>After the last output has left an executor, the driver adds the executor to the list, which
+ * gives a new version. An agent that has <i>settled</i> at that version looks up every block that
+ * is addressed to the executor, and has no older fetch in flight. Its tasks therefore no longer
+ * need the executor.
+ */
+final class MoveLog {
+  /**
+   * How long an executor stays in the list after it has ended. An agent that polls later notices
+   * the move when a fetch fails.
+   */
+  private static final long RETENTION_MS = 600_000;
+
+  private static final class Entry {
+    final long version;
+    long aliveAtMs;
+
+    Entry(long version, long nowMs) {
+      this.version = version;
+      this.aliveAtMs = nowMs;
+    }
+  }
+
+  private static final class Progress {
+    /** Earlier tasks may have started before the agent, and fetch without it. */
+    final long firstTask;
+
+    long settled;
+
+    Progress(long firstTask) {
+      this.firstTask = firstTask;
+    }
+  }
+
+  private final Map<String, Entry> entries = new HashMap<>();
+  private final Map<String, Progress> agents = new HashMap<>();
+  private long version;
+
+  /** Adds the executor, or moves it to the end of the list. Returns the new version. */
+  synchronized long add(String executor, long nowMs) {
+    entries.put(executor, new Entry(++version, nowMs));
+    return version;
+  }
+
+  /**
+   * Records an agent's progress, and returns what the agent has not seen. {@code nextTask} is the
+   * id of the next task to start.
+   */
+  synchronized Messages.Moves onPoll(String executor, long seen, long settled, long nextTask) {
+    agents.computeIfAbsent(executor, id -> new Progress(nextTask)).settled = settled;
+    String[] unseen =
+        seen == version
+            ? new String[0]
+            : entries.keySet().stream()
+                .filter(id -> entries.get(id).version > seen)
+                .toArray(String[]::new);
+    return new Messages.Moves(version, unseen);
+  }
+
+  synchronized boolean hasAgent(String executor) {
+    return agents.containsKey(executor);
+  }
+
+  /** Returns whether a task on this executor follows all moves up to that version. */
+  synchronized boolean follows(String executor, long task, long version) {
+    Progress agent = agents.get(executor);
+    return agent != null && task >= agent.firstTask && agent.settled >= version;
+  }
+
+  /** Forgets the executors that have ended. */
+  synchronized void prune(Predicate<String> hasEnded, long nowMs) {
+    agents.keySet().removeIf(hasEnded);
+    entries.forEach((id, entry) -> entry.aliveAtMs = hasEnded.test(id) ? entry.aliveAtMs : nowMs);
+    entries.values().removeIf(entry -> nowMs - entry.aliveAtMs > RETENTION_MS);
+  }
+}

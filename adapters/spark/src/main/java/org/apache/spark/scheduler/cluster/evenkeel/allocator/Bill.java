@@ -1,0 +1,159 @@
+package org.apache.spark.scheduler.cluster.evenkeel.allocator;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * Adds up how long the executors' cores were idle, and estimates what scale-in saves. This class
+ * does no I/O.
+ */
+final class Bill {
+  private static final class Executor {
+    final int cores;
+    double busyCores;
+    int tasks;
+    long workedAtMs;
+
+    /** Whether scale-in would have removed the executor by now. */
+    boolean isSurplus;
+
+    /** Whether scale-in is removing the executor, although Spark would keep it for its data. */
+    boolean isReleased;
+
+    Executor(int cores, long nowMs) {
+      this.cores = cores;
+      this.workedAtMs = nowMs;
+    }
+  }
+
+  private final boolean scalesIn;
+  private final int minExecutors;
+  private final Map<String, Executor> executors = new HashMap<>();
+
+  /**
+   * The cores of each executor that scale-in has removed, until another executor takes its place.
+   */
+  private final Deque<Integer> absent = new ArrayDeque<>();
+
+  private long sampledAtMs;
+  private long startupMs;
+  private int released;
+
+  /** All in core-seconds. */
+  private double total;
+
+  private double idle;
+  private double withoutTasks;
+  private double saved;
+  private double possible;
+
+  Bill(boolean scalesIn, int minExecutors, long nowMs) {
+    this.scalesIn = scalesIn;
+    this.minExecutors = Math.max(1, minExecutors);
+    this.sampledAtMs = nowMs;
+  }
+
+  synchronized void onAdded(String id, int cores, long nowMs) {
+    executors.put(id, new Executor(cores, nowMs));
+    if (!absent.isEmpty()) {
+      saved -= absent.pop() * startupMs / 1000.0;
+    }
+  }
+
+  synchronized void onReleased(String id, boolean holdsData) {
+    released++;
+    Executor executor = executors.get(id);
+    if (executor != null) {
+      executor.isReleased = holdsData;
+    }
+  }
+
+  synchronized void onRemoved(String id) {
+    Executor executor = executors.remove(id);
+    if (executor != null && executor.isReleased) {
+      absent.push(executor.cores);
+    }
+  }
+
+  /** Records that a task has started, or has ended if {@code change} is -1. */
+  synchronized void onTask(String id, int change, double cores, long nowMs) {
+    Executor executor = executors.get(id);
+    if (executor == null) {
+      return;
+    }
+    executor.tasks = Math.max(0, executor.tasks + change);
+    executor.busyCores = executor.tasks == 0 ? 0 : executor.busyCores + change * cores;
+    executor.workedAtMs = nowMs;
+    if (executor.isSurplus) {
+      executor.isSurplus = false;
+      possible -= executor.cores * startupMs / 1000.0; // Its replacement would have had to start.
+    }
+  }
+
+  synchronized boolean hasWorkedSince(String id, long timeMs) {
+    return executors.containsKey(id) && executors.get(id).workedAtMs >= timeMs;
+  }
+
+  /**
+   * Attributes the time since the last call to the current state. {@code startupMs} is also the
+   * idle timeout of scale-in.
+   */
+  synchronized void sample(long nowMs, long startupMs) {
+    double seconds = Math.max(0, nowMs - sampledAtMs) / 1000.0;
+    this.sampledAtMs = Math.max(sampledAtMs, nowMs);
+    this.startupMs = startupMs;
+    long staying = executors.values().stream().filter(executor -> !executor.isSurplus).count();
+    for (Executor executor : executors.values()) {
+      total += seconds * executor.cores;
+      idle += seconds * Math.max(0, executor.cores - executor.busyCores);
+      withoutTasks += executor.tasks == 0 ? seconds * executor.cores : 0;
+      possible += executor.isSurplus ? seconds * executor.cores : 0;
+      if (!executor.isSurplus
+          && executor.tasks == 0
+          && nowMs - executor.workedAtMs >= startupMs
+          && staying > minExecutors) {
+        executor.isSurplus = true;
+        staying--;
+      }
+    }
+    saved += seconds * absent.stream().mapToLong(cores -> cores).sum();
+  }
+
+  /** Returns the lines for the {@link Summary}. */
+  synchronized List<String> lines() {
+    List<String> lines = new ArrayList<>();
+    if (total == 0) {
+      return lines;
+    }
+    lines.add(
+        format(
+            "idle: %.0f of %.0f core-seconds (%.0f%%), %.0f of them on executors without a task",
+            idle, total, 100 * idle / total, withoutTasks));
+    if (!scalesIn) {
+      lines.add(
+          format(
+              "scale-in: could have saved about %.0f core-seconds (%.0f%%)",
+              Math.max(0, possible), 100 * Math.max(0, possible) / total));
+    } else if (saved < 0) {
+      lines.add(
+          format(
+              "scale-in: removed %s, and cost about %.0f core-seconds for new starts",
+              Summary.count(released, "executor"), -saved));
+    } else {
+      lines.add(
+          format(
+              "scale-in: removed %s, and saved about %.0f core-seconds (%.0f%%)",
+              Summary.count(released, "executor"), saved, 100 * saved / (total + saved)));
+    }
+    return lines;
+  }
+
+  private static String format(String template, Object... values) {
+    return String.format(Locale.ROOT, template, values);
+  }
+}

@@ -1,0 +1,145 @@
+package org.apache.spark.scheduler.cluster.evenkeel.allocator;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.spark.scheduler.cluster.evenkeel.agent.Disk;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.PeerRoom.Storage;
+
+/**
+ * The data on each executor and the room for more. It decides which idle executors can hand their
+ * data to the others. Unlike after an eviction, nothing is lost if they stay, so every limit must
+ * hold. This class does no I/O.
+ */
+final class Holdings {
+  /** The assumed limit of local directories if neither their size nor their free space is known. */
+  static final long UNKNOWN_DISK_LIMIT = 2L << 30;
+
+  /** What one executor holds, in bytes. */
+  static final class Holding {
+    /** Map outputs and cached blocks in the local directories. */
+    long diskBytes;
+
+    long diskLimit = PeerRoom.UNLIMITED;
+
+    /** Null if the executor has no agent. */
+    Disk disk;
+
+    long cacheBytes;
+    long cacheLimit = PeerRoom.UNLIMITED;
+
+    /** Whether the executor has a block that must not move, or that can't. */
+    boolean isPinned;
+
+    long bytes() {
+      return diskBytes + cacheBytes;
+    }
+  }
+
+  private final Map<String, Holding> executors;
+
+  Holdings(Map<String, Holding> executors) {
+    this.executors = executors;
+  }
+
+  /** Returns the executor's holding, which is empty if it has no block manager. */
+  Holding of(String executor) {
+    return executors.getOrDefault(executor, new Holding());
+  }
+
+  /**
+   * Returns the executor's {@code keep}, which rises by one when its data doubles. Similar amounts
+   * tie, and the node then decides.
+   */
+  int keep(String executor) {
+    long bytes = of(executor).bytes();
+    return bytes == 0 ? 0 : 1 + Long.SIZE - Long.numberOfLeadingZeros(bytes >> 26);
+  }
+
+  /**
+   * Returns as many of the {@code idle} executors as can leave together, those with the least data
+   * first. {@code peers} are all executors that are not {@code leaving}, and at least one of them
+   * stays.
+   */
+  List<String> removable(Collection<String> idle, Set<String> peers, Set<String> leaving) {
+    List<String> candidates =
+        idle.stream()
+            .filter(id -> peers.contains(id) && !of(id).isPinned)
+            .sorted(
+                Comparator.<String>comparingLong(id -> of(id).bytes())
+                    .thenComparing(Comparator.naturalOrder()))
+            .collect(Collectors.toList());
+    int fitting = 0;
+    int excessive = candidates.size() + 1;
+    while (excessive - fitting > 1) {
+      int count = (fitting + excessive) / 2;
+      List<String> sources = new ArrayList<>(leaving);
+      sources.addAll(candidates.subList(0, count));
+      Set<String> remaining = new HashSet<>(peers);
+      sources.forEach(remaining::remove);
+      if (recipients(sources, remaining).isEmpty()) {
+        excessive = count;
+      } else {
+        fitting = count;
+      }
+    }
+    return candidates.subList(0, fitting);
+  }
+
+  /**
+   * Returns the peers over which the blocks of {@code sources} can be spread. The result is empty
+   * if they fit nowhere.
+   */
+  Set<String> recipients(Collection<String> sources, Set<String> peers) {
+    Set<String> fitting = peers;
+    // Each limit may drop peers, which increases the share of the others under the other limits.
+    for (int before = -1; fitting.size() != before; ) {
+      before = fitting.size();
+      fitting =
+          withRoom(
+              sources, fitting, holding -> new Storage(holding.cacheBytes, holding.cacheLimit));
+      fitting =
+          withRoom(
+              sources,
+              fitting,
+              holding ->
+                  new Storage(
+                      holding.diskBytes,
+                      holding.disk == null && holding.diskLimit == PeerRoom.UNLIMITED
+                          ? UNKNOWN_DISK_LIMIT
+                          : holding.diskLimit));
+      fitting = withFreeSpace(sources, fitting);
+    }
+    return fitting;
+  }
+
+  private Set<String> withRoom(
+      Collection<String> sources, Set<String> peers, Function<Holding, Storage> storage) {
+    return PeerRoom.spread(
+        sources.stream().mapToLong(id -> storage.apply(of(id)).used).sum(),
+        peers.stream().collect(Collectors.toMap(id -> id, id -> storage.apply(of(id)))));
+  }
+
+  private Set<String> withFreeSpace(Collection<String> sources, Set<String> peers) {
+    Map<String, Integer> sharers = new HashMap<>();
+    peers.stream()
+        .map(id -> of(id).disk)
+        .filter(disk -> disk != null)
+        .forEach(disk -> sharers.merge(disk.id, 1, Integer::sum));
+    Map<String, Storage> free = new HashMap<>();
+    for (String peer : peers) {
+      Disk disk = of(peer).disk;
+      free.put(
+          peer,
+          new Storage(0, disk == null ? PeerRoom.UNLIMITED : disk.room / sharers.get(disk.id)));
+    }
+    return PeerRoom.spread(sources.stream().mapToLong(id -> of(id).diskBytes).sum(), free);
+  }
+}

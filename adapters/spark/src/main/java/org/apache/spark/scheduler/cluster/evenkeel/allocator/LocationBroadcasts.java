@@ -1,0 +1,83 @@
+package org.apache.spark.scheduler.cluster.evenkeel.allocator;
+
+import java.time.Duration;
+import org.apache.spark.SparkContext;
+import org.apache.spark.broadcast.Broadcast;
+import org.apache.spark.broadcast.BroadcastManager;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Timer;
+import org.slf4j.Logger;
+import scala.reflect.ClassTag;
+
+/**
+ * Delays the destruction of the broadcasts in which Spark sends the locations of a large shuffle.
+ * Spark destroys such a broadcast whenever a block moves, and a task that is reading it then gets a
+ * fetch failure.
+ */
+final class LocationBroadcasts extends BroadcastManager {
+  private static final Logger LOG = Loggers.of(LocationBroadcasts.class);
+
+  /** An executor reads the broadcast as soon as it has asked for it. */
+  private static final Duration DELAY = Duration.ofSeconds(30);
+
+  private final BroadcastManager spark;
+  private final Timer timer;
+
+  private LocationBroadcasts(SparkContext sc, Timer timer) {
+    super(true, sc.conf());
+    this.spark = sc.env().broadcastManager();
+    this.timer = timer;
+  }
+
+  /** Replaces the manager of the map output tracker, which uses it only for these broadcasts. */
+  static void install(SparkContext sc, Timer timer) {
+    try {
+      Scala.setField(
+          sc.env().mapOutputTracker(), "broadcastManager", new LocationBroadcasts(sc, timer));
+    } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
+      LOG.warn(
+          "A task of a large shuffle may get a fetch failure while blocks move, because this build of Spark differs from Apache's: {}",
+          e.toString());
+    }
+  }
+
+  @Override
+  public <T> Broadcast<T> newBroadcast(
+      T value, boolean isLocal, boolean isSerializedOnly, ClassTag<T> type) {
+    return new Delayed<>(spark.newBroadcast(value, isLocal, isSerializedOnly, type), type, timer);
+  }
+
+  private static final class Delayed<T> extends Broadcast<T> {
+    private static final long serialVersionUID = 1;
+
+    private final Broadcast<T> broadcast;
+    private final transient Timer timer;
+
+    Delayed(Broadcast<T> broadcast, ClassTag<T> type, Timer timer) {
+      super(broadcast.id(), type);
+      this.broadcast = broadcast;
+      this.timer = timer;
+    }
+
+    @Override
+    public T getValue() {
+      return broadcast.value();
+    }
+
+    @Override
+    public void doUnpersist(boolean isBlocking) {
+      broadcast.unpersist(isBlocking);
+    }
+
+    @Override
+    public void doDestroy(boolean isBlocking) {
+      timer.after(DELAY, broadcast::destroy);
+    }
+
+    /** Executors receive Spark's own object. */
+    private Object writeReplace() {
+      return broadcast;
+    }
+  }
+}

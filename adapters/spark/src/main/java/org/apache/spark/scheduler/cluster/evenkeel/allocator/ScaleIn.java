@@ -1,0 +1,229 @@
+package org.apache.spark.scheduler.cluster.evenkeel.allocator;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.spark.ExecutorAllocationManager;
+import org.apache.spark.SparkConf;
+import org.apache.spark.scheduler.ExecutorDecommissionInfo;
+import org.apache.spark.scheduler.TaskSchedulerImpl;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Fleet;
+import org.apache.spark.scheduler.cluster.evenkeel.common.FleetManager;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Groups.Group;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Timer;
+import org.apache.spark.scheduler.cluster.k8s.KubernetesClusterSchedulerBackend;
+import org.apache.spark.scheduler.dynalloc.ExecutorMonitor;
+import org.slf4j.Logger;
+import scala.Option;
+
+/**
+ * Reports to Evenkeel the idle executors whose data fits on their peers
+ * (spark.evenkeel.scaleIn.enabled). The core decides which of them leave, and when (SHRINK-2). The
+ * {@link Decommissioner} then moves their data.
+ *
+ * <p>Spark's own idle timeouts stay in effect. They remove the last executor once it holds no data,
+ * and cover a hand-over.
+ */
+final class ScaleIn {
+  private static final Logger LOG = Loggers.of(ScaleIn.class);
+  private static final String IDLE_TIMEOUT = "spark.dynamicAllocation.executorIdleTimeout";
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+  /**
+   * A restarted Evenkeel has forgotten the reports, and a request that names an executor that has
+   * just ended is refused.
+   */
+  private static final long REPEAT_INTERVAL_MS = 10_000;
+
+  /**
+   * A poll copies the status of every block, so the pause after it is at least this multiple of its
+   * duration.
+   */
+  private static final int PAUSE_FACTOR = 10;
+
+  private final KubernetesClusterSchedulerBackend backend;
+  private final TaskSchedulerImpl scheduler;
+  private final FleetManager manager;
+  private final Decommissioner decommissioner;
+  private final Activity activity;
+
+  /** The {@code keep} of each executor that Evenkeel believes to be idle. */
+  private Map<String, Integer> reported = Map.of();
+
+  /**
+   * Whether each executor held data when it was last reported as idle. A drain notice may cross a
+   * later report.
+   */
+  private final Map<String, Boolean> offered = new ConcurrentHashMap<>();
+
+  private long polledAtMs = Timer.nowMs();
+  private long nextPollMs = polledAtMs;
+  private long nextRepeatMs = polledAtMs;
+
+  ScaleIn(
+      KubernetesClusterSchedulerBackend backend,
+      TaskSchedulerImpl scheduler,
+      FleetManager manager,
+      Decommissioner decommissioner,
+      Activity activity) {
+    this.backend = backend;
+    this.scheduler = scheduler;
+    this.manager = manager;
+    this.decommissioner = decommissioner;
+    this.activity = activity;
+  }
+
+  void start() {
+    manager.addNoticeListener(this::onNotice);
+    manager.newTimer().every(POLL_INTERVAL, this::poll);
+  }
+
+  /**
+   * Adds the keys for scale-in to a group of the fleet file. An application's own idle timeout
+   * takes precedence.
+   */
+  static void configure(SparkConf conf, ObjectNode group) {
+    if (new Policies(conf).scalesIn) {
+      group
+          .put("scale_down", "idle")
+          .put("consolidate", true)
+          .put("auto_idle_timeout", !conf.contains(IDLE_TIMEOUT))
+          .put("idle_timeout", conf.getTimeAsSeconds(IDLE_TIMEOUT, "60s") + "s");
+    }
+  }
+
+  private void poll() {
+    long startMs = Timer.nowMs();
+    if (scheduler.sc().isStopped() || startMs < nextPollMs) {
+      return;
+    }
+    Set<String> registered;
+    Set<String> leaving;
+    synchronized (backend) {
+      registered = Scala.toMap(backend.getExecutorsWithRegistrationTs()).keySet();
+      leaving = Scala.toMap(backend.executorsPendingDecommission()).keySet();
+    }
+    Set<String> peers = new HashSet<>(registered);
+    peers.removeIf(id -> !backend.isExecutorActive(id));
+    Set<String> idle = activity.isStreaming() ? Set.of() : idleSurplus(peers);
+    Map<String, Integer> removable = new HashMap<>();
+    if (!idle.isEmpty()) {
+      Holdings holdings = decommissioner.holdings();
+      for (String id : holdings.removable(idle, peers, leaving)) {
+        removable.put(id, holdings.keep(id));
+        offered.put(id, holdings.of(id).bytes() > 0);
+      }
+    }
+    offered.keySet().retainAll(registered);
+    report(removable, peers);
+    polledAtMs = startMs;
+    nextPollMs = startMs + PAUSE_FACTOR * (Timer.nowMs() - startMs);
+  }
+
+  /**
+   * Returns the executors that have run no task since the last poll, in the profiles that have more
+   * executors than Spark wants.
+   */
+  private Set<String> idleSurplus(Set<String> peers) {
+    Map<Integer, Set<String>> profiles = new HashMap<>();
+    peers.forEach(
+        id ->
+            profiles
+                .computeIfAbsent(
+                    backend.getExecutorResourceProfileId(id), profile -> new HashSet<>())
+                .add(id));
+    Set<String> idle = new HashSet<>();
+    profiles.forEach(
+        (profile, executors) -> {
+          Group group = manager.groups.get(profile);
+          if (group != null && executors.size() > group.target) {
+            idle.addAll(executors);
+          }
+        });
+    // An executor that is not reported yet needs no pause, because the core counts its idle time
+    // from the report.
+    idle.removeIf(
+        id ->
+            scheduler.isExecutorBusy(id)
+                || (reported.containsKey(id) && activity.hasWorkedSince(id, polledAtMs)));
+    return idle;
+  }
+
+  private void report(Map<String, Integer> removable, Set<String> peers) {
+    boolean repeats = Timer.nowMs() >= nextRepeatMs;
+    ObjectNode body = Fleet.JSON.createObjectNode();
+    ObjectNode idle = body.putObject("idle");
+    ArrayNode busy = body.putArray("busy");
+    removable.forEach(
+        (id, keep) -> {
+          if (repeats || !keep.equals(reported.get(id))) {
+            idle.put(id, keep);
+          }
+        });
+    (repeats ? offered : reported)
+        .keySet().stream()
+            .filter(id -> !removable.containsKey(id) && peers.contains(id))
+            .forEach(busy::add);
+    reported = removable;
+    if (repeats) {
+      nextRepeatMs = Timer.nowMs() + REPEAT_INTERVAL_MS;
+    }
+    if (!idle.isEmpty() || !busy.isEmpty()) {
+      manager.requests.post("/v1/executors", body);
+    }
+  }
+
+  /**
+   * Runs before the {@code ExecutorTracker} gets the notice, which would ask the executor to
+   * decommission itself.
+   */
+  private void onNotice(JsonNode notice) {
+    String id = notice.path("number").asText();
+    Boolean holdsData = offered.get(id);
+    if (holdsData == null
+        || !notice.path("notice").asText().equals("drain")
+        || !notice.path("rule").asText().equals("SHRINK-2")
+        || scheduler.sc().isStopped()
+        || !backend.isExecutorActive(id)) {
+      return;
+    }
+    decommissioner.onIdle(id);
+    if (backend.decommissionExecutor(
+        id,
+        new ExecutorDecommissionInfo("Evenkeel: the executor was idle", Option.empty()),
+        false,
+        true)) {
+      LOG.info("Removing executor {}, because it is idle", id);
+      activity.onReleased(id, holdsData);
+      markDecommissioned(id);
+    }
+  }
+
+  /**
+   * Keeps dynamic allocation from counting the executor toward {@code minExecutors}, and its exit
+   * as unexpected.
+   */
+  private void markDecommissioned(String id) {
+    Option<ExecutorAllocationManager> allocation = scheduler.sc().executorAllocationManager();
+    // The parameter's type differs between Scala 2.12 and 2.13.
+    for (Method method : ExecutorMonitor.class.getMethods()) {
+      if (method.getName().equals("executorsDecommissioned") && allocation.isDefined()) {
+        try {
+          method.invoke(allocation.get().executorMonitor(), Scala.listOf(id));
+        } catch (ReflectiveOperationException | IllegalArgumentException e) {
+          LOG.debug("Failed to tell dynamic allocation that executor {} leaves", id, e);
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,94 @@
+package org.apache.spark.scheduler.cluster.evenkeel.allocator;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests the summary's lines about cost. Three executors have two cores each, and take ten seconds
+ * to start.
+ */
+final class BillTest {
+  private Bill bill;
+  private long nowMs;
+
+  private void start(boolean scalesIn, int minExecutors) {
+    bill = new Bill(scalesIn, minExecutors, nowMs);
+    List.of("1", "2", "3").forEach(id -> bill.onAdded(id, 2, nowMs));
+  }
+
+  private void advance(int seconds) {
+    for (int second = 0; second < seconds; second++) {
+      nowMs += 1000;
+      bill.sample(nowMs, 10_000);
+    }
+  }
+
+  @Test
+  void aLongTailCouldHaveSavedTheIdleExecutors() {
+    start(false, 0);
+    bill.onTask("1", 1, 1, nowMs);
+    advance(100);
+    assertEquals(
+        List.of(
+            "idle: 500 of 600 core-seconds (83%), 400 of them on executors without a task",
+            "scale-in: could have saved about 360 core-seconds (60%)"),
+        bill.lines());
+    // An executor that is needed again would have had to start.
+    bill.onTask("2", 1, 1, nowMs);
+    assertEquals("scale-in: could have saved about 340 core-seconds (57%)", bill.lines().get(1));
+  }
+
+  @Test
+  void shortPausesAndTheMinimumSaveNothing() {
+    start(false, 2);
+    for (int round = 0; round < 10; round++) {
+      advance(9);
+      for (String id : List.of("1", "2", "3")) {
+        bill.onTask(id, 1, 1, nowMs);
+        bill.onTask(id, -1, 1, nowMs);
+      }
+    }
+    assertEquals("scale-in: could have saved about 0 core-seconds (0%)", bill.lines().get(1));
+    advance(20);
+    assertEquals("scale-in: could have saved about 20 core-seconds (3%)", bill.lines().get(1));
+  }
+
+  @Test
+  void onlyExecutorsThatSparkWouldHaveKeptCountAsSaved() {
+    start(true, 0);
+    advance(10);
+    bill.onReleased("2", true);
+    bill.onReleased("3", false);
+    bill.onRemoved("2");
+    bill.onRemoved("3");
+    advance(60);
+    assertEquals(
+        "scale-in: removed 2 executors, and saved about 120 core-seconds (40%)",
+        bill.lines().get(1));
+  }
+
+  @Test
+  void aRemovalThatCameTooEarlyIsShownAsACost() {
+    start(true, 0);
+    advance(10);
+    bill.onReleased("2", true);
+    bill.onRemoved("2");
+    advance(4);
+    bill.onAdded("4", 2, nowMs);
+    assertEquals(
+        "scale-in: removed 1 executor, and cost about 12 core-seconds for new starts",
+        bill.lines().get(1));
+  }
+
+  @Test
+  void thePeakMemorySaysWhatItCovers() {
+    assertEquals(
+        "peak memory: 512 of 2048 MiB requested (25%), in the JVM alone",
+        PeakMemory.line(0, 512L << 20, 0, 2L << 30));
+    assertEquals(
+        "peak memory of ResourceProfile Id 1: 1024 of 2048 MiB requested (50%), in all processes",
+        PeakMemory.line(1, 512L << 20, 1L << 30, 2L << 30));
+  }
+}

@@ -1,0 +1,153 @@
+package org.apache.spark.scheduler.cluster.evenkeel.allocator;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import org.apache.spark.scheduler.cluster.evenkeel.agent.Disk;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.Holdings.Holding;
+import org.junit.jupiter.api.Test;
+
+/** Tests which idle executors may leave. */
+final class HoldingsTest {
+  private static final long GIB = 1L << 30;
+
+  private final Map<String, Holding> executors = new HashMap<>();
+  private final Holdings holdings = new Holdings(executors);
+
+  private Holding add(String id, long diskGib) {
+    Holding holding = new Holding();
+    holding.diskBytes = diskGib * GIB;
+    holding.disk = new Disk("node of " + id, 1000 * GIB);
+    executors.put(id, holding);
+    return holding;
+  }
+
+  private List<String> removable(String... idle) {
+    return holdings.removable(List.of(idle), executors.keySet(), Set.of());
+  }
+
+  @Test
+  void theExecutorWithTheMostDataStays() {
+    add("a", 3);
+    add("b", 9);
+    add("c", 0);
+    assertEquals(List.of("c", "a"), removable("a", "b", "c"));
+    assertEquals(List.of("b"), removable("b"));
+  }
+
+  @Test
+  void similarAmountsOfDataHaveTheSameKeep() {
+    add("none", 0);
+    add("little", 0).diskBytes = 1;
+    add("four", 4);
+    add("seven", 7);
+    add("eight", 8);
+    assertEquals(holdings.keep("four"), holdings.keep("seven"));
+    assertTrue(
+        holdings.keep("none") < holdings.keep("little")
+            && holdings.keep("little") < holdings.keep("four"));
+    assertTrue(holdings.keep("seven") < holdings.keep("eight"));
+  }
+
+  @Test
+  void onlyAsManyLeaveAsTheDisksCanTake() {
+    add("busy", 10).disk = new Disk("node", 30 * GIB);
+    add("a", 10).disk = new Disk("full", 0);
+    add("b", 10).disk = new Disk("full", 0);
+    assertEquals(List.of("a"), removable("a", "b"));
+    // The data of an executor that is already leaving needs the room first.
+    assertEquals(List.of(), holdings.removable(List.of("b"), Set.of("busy", "b"), Set.of("a")));
+  }
+
+  @Test
+  void peersOnOneDiskShareItsRoom() {
+    add("idle", 10);
+    for (int index = 0; index < 8; index++) {
+      add("peer" + index, 0).disk = new Disk("node", 9 * GIB);
+    }
+    assertEquals(List.of(), removable("idle"));
+  }
+
+  @Test
+  void aDiskOfUnknownSizeTakesLittle() {
+    add("busy", 0).disk = null;
+    add("small", 1);
+    assertEquals(List.of("small"), removable("small"));
+    executors.get("small").diskBytes = 2 * GIB;
+    assertEquals(List.of(), removable("small"));
+  }
+
+  @Test
+  void anExecutorWhoseCachedBlocksFitNowhereStays() {
+    Holding busy = add("busy", 0);
+    busy.cacheLimit = 10 * GIB;
+    busy.cacheBytes = 4 * GIB;
+    add("idle", 0).cacheBytes = 4 * GIB;
+    assertEquals(List.of(), removable("idle"));
+    busy.cacheBytes = GIB;
+    assertEquals(List.of("idle"), removable("idle"));
+  }
+
+  @Test
+  void aPinnedExecutorStaysAndLetsTheOthersGo() {
+    add("checkpoint", 0).isPinned = true;
+    add("other", 5);
+    assertEquals(List.of("other"), removable("checkpoint", "other"));
+  }
+
+  @Test
+  void noLimitIsExceededIfTheBlocksSpreadEvenly() {
+    int removed = 0;
+    for (int seed = 0; seed < 2000; seed++) {
+      Random random = new Random(seed);
+      executors.clear();
+      Set<String> idle = new HashSet<>();
+      Disk[] disks = {
+        new Disk("x", random.nextInt(60) * GIB), new Disk("y", random.nextInt(200) * GIB)
+      };
+      for (int index = 2 + random.nextInt(8); index > 0; index--) {
+        Holding holding = add("executor" + index, random.nextInt(10));
+        holding.disk = disks[random.nextInt(disks.length)];
+        holding.diskLimit = random.nextBoolean() ? PeerRoom.UNLIMITED : 40 * GIB;
+        holding.cacheBytes = random.nextInt(3) * GIB;
+        holding.cacheLimit = (4 + random.nextInt(20)) * GIB;
+        if (random.nextInt(4) > 0) {
+          idle.add("executor" + index);
+        }
+      }
+      List<String> leaving = holdings.removable(idle, executors.keySet(), Set.of());
+      assertTrue(idle.containsAll(leaving), "seed " + seed);
+      if (!leaving.isEmpty()) {
+        removed += leaving.size();
+        checkLimits(leaving, "seed " + seed);
+      }
+    }
+    assertTrue(removed > 2000, "only " + removed + " executors were removable");
+  }
+
+  private void checkLimits(List<String> leaving, String where) {
+    Set<String> peers = new HashSet<>(executors.keySet());
+    leaving.forEach(peers::remove);
+    Set<String> recipients = holdings.recipients(leaving, peers);
+    assertFalse(recipients.isEmpty(), where);
+    long disk =
+        leaving.stream().mapToLong(id -> executors.get(id).diskBytes).sum() / recipients.size();
+    long cache =
+        leaving.stream().mapToLong(id -> executors.get(id).cacheBytes).sum() / recipients.size();
+    Map<String, Long> added = new HashMap<>();
+    for (String id : recipients) {
+      Holding peer = executors.get(id);
+      assertTrue(
+          peer.diskBytes + disk <= peer.diskLimit && peer.cacheBytes + cache <= peer.cacheLimit,
+          where);
+      assertTrue(added.merge(peer.disk.id, disk, Long::sum) <= peer.disk.room, where);
+    }
+  }
+}
