@@ -14,7 +14,7 @@ from datetime import datetime
 from pathlib import Path
 
 from allocator.test_cluster_mode import Case
-from rig.cluster_mode import IMAGE, JVM_JOB, KUBEFLOW_RULES, WITH_EVENKEEL, Application, Gate, build_image, run, write_template
+from rig.cluster_mode import IMAGE, JAR, JVM_JOB, KUBEFLOW_RULES, WITH_EVENKEEL, Application, Gate, build_image, run, write_template
 from rig.pod_times import PodWatch
 
 # The grace period is long, so that a slow machine does not reach it.
@@ -69,20 +69,29 @@ class Decommissioning(Case):
             )
             self.check_cleanup(app)
 
-    def test_an_executor_serves_its_reader_and_later_tasks_use_the_new_locations(self):
+    def evict_during_a_read(self, app, settings):
+        """Evicts the executor from which a task still has to fetch. Returns the other tasks' gate, and whether the pod is present."""
+        app.grant(KUBEFLOW_RULES)
+        others = Gate()
+        one_block_at_a_time = {"reducer.maxReqsInFlight": 1, "reducer.maxBlocksInFlightPerAddress": 1}
+        app.submit(["--class", "SlowReader", JVM_JOB[2], *others.arguments], LOSSLESS | one_block_at_a_time | settings)
+        (reader,) = app.wait_for_tasks(1)
+        (victim,) = [pod for pod in app.get("pods", "spark-role=executor") if executor_id(pod) != executor_id(reader)]
+        app.evict(victim)
+        wait_for_log(app, f"Executor {executor_id(victim)} has migrated its map outputs, and waits for")
+        return others, lambda: executor_id(victim) in map(executor_id, app.get("pods", "spark-role=executor"))
+
+    def test_an_executor_leaves_while_its_reader_runs(self):
+        with Application("rerouted") as app:
+            others, is_victim_present = self.evict_during_a_read(app, {})
+            app.wait_until("the evicted executor is gone", lambda: not is_victim_present())
+            app.gate.open()
+            others.open()
+            self.assert_succeeds(app, "missing records: 0, extra attempts: 0", "decommissioned: 1 of 1 executor without loss")
+
+    def test_without_an_agent_an_executor_serves_its_reader_and_later_tasks_use_the_new_locations(self):
         with Application("reader") as app:
-            app.grant(KUBEFLOW_RULES)
-            others = Gate()
-            one_block_at_a_time = {"reducer.maxReqsInFlight": 1, "reducer.maxBlocksInFlightPerAddress": 1}
-            app.submit(["--class", "SlowReader", JVM_JOB[2], *others.arguments], LOSSLESS | one_block_at_a_time)
-            (reader,) = app.wait_for_tasks(1)
-            (victim,) = [pod for pod in app.get("pods", "spark-role=executor") if executor_id(pod) != executor_id(reader)]
-
-            def is_victim_present():
-                return executor_id(victim) in map(executor_id, app.get("pods", "spark-role=executor"))
-
-            app.evict(victim)
-            wait_for_log(app, f"Executor {executor_id(victim)} has migrated its map outputs, and waits for")
+            others, is_victim_present = self.evict_during_a_read(app, {"jars": None, "driver.extraClassPath": JAR})
             time.sleep(10)
             self.assertTrue(is_victim_present(), "the executor did not wait for its reader")
             app.gate.open()
@@ -92,6 +101,7 @@ class Decommissioning(Case):
             self.assertIsNone(app.final_phase())
             others.open()
             self.assert_succeeds(app, "missing records: 0, extra attempts: 0", "decommissioned: 1 of 1 executor without loss")
+            self.assertEqual(app.kubectl("logs", app.driver).count("because Evenkeel's jar is not on its class path"), 1)
 
     def test_a_scale_in_keeps_shuffle_data_and_cached_blocks(self):
         with Application("scale-in") as app:

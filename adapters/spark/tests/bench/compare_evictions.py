@@ -1,6 +1,6 @@
 """Compares Spark's decommissioning with Evenkeel's under five evictions, on the real node.
 
-    PYTHONPATH=adapters/spark/tests tests/node/up.sh python3 -m bench.compare_evictions [VARIANT...]
+    PYTHONPATH=adapters/spark/tests tests/node/up.sh python3 -m bench.compare_evictions [--notice SECONDS] [VARIANT...]
 
 This runs one round, which takes about five minutes, and prints a line of JSON per variant. The variants run side by side in
 cluster mode, under the Role of Kubeflow's chart. rig/cluster_mode.py describes the environment.
@@ -8,13 +8,13 @@ cluster mode, under the Role of Kubeflow's chart. rig/cluster_mode.py describes 
 The job (jobs/cluster/Pipeline.java) has three stages of 48, 64 and 48 tasks, with two shuffles, on four executors with two slots each.
 Tasks sleep for 4 to 12 seconds, spread evenly over their records. A task reads 2 to 3 MiB, which is 1/48 of a typical partition,
 and `spark.reducer.maxSizeInFlight` is scaled alike, so that tasks keep fetching while they run. The oldest executor is evicted
-every 25 seconds from second 30, with a grace period of 120 seconds.
+every 25 seconds from second 30, with the notice as its grace period.
 
 Executor-seconds run from each pod's scheduling until its container has ended, within the job's start and end.
 """
 
+import argparse
 import json
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
@@ -24,7 +24,7 @@ from rig.pod_times import PodWatch
 
 JOB = ["--class", "Pipeline", "local:///opt/jobs/gated.jar"]
 EVICTION_SECONDS = [30, 55, 80, 105, 130]
-GRACE_SECONDS = 120
+DEFAULT_NOTICE = 120
 COMMON = {
     "executor.instances": 4,
     "executor.cores": 2,
@@ -44,7 +44,6 @@ TUNED_SPARK = {
     "shuffle.io.connectionTimeout": "15s",
     "kubernetes.allocation.batch.delay": "101ms",
     "kubernetes.executor.eventProcessingInterval": "100ms",
-    "kubernetes.executor.terminationGracePeriodSeconds": GRACE_SECONDS,  # newer versions overwrite the template's
 }
 FALLBACK_STORAGE = {"storage.decommission.fallbackStorage.path": "file:///fallback/"} | {
     f"kubernetes.{role}.volumes.hostPath.fallback.{key}": value
@@ -59,11 +58,13 @@ VARIANTS = {
 }
 
 
-def submit(app: Application) -> PodWatch:
+def submit(app: Application, notice: int) -> PodWatch:
     watch = PodWatch(app)
     app.grant(KUBEFLOW_RULES)
-    template = write_template(app, {"terminationGracePeriodSeconds": GRACE_SECONDS})
-    app.submit(JOB, COMMON | VARIANTS[app.name] | {"kubernetes.executor.podTemplateFile": template})
+    template = write_template(app, {"terminationGracePeriodSeconds": notice})
+    # Newer versions of Spark overwrite the template's period.
+    key = "evenkeel.decommission.gracePeriod" if app.name == "evenkeel" else "kubernetes.executor.terminationGracePeriodSeconds"
+    app.submit(JOB, COMMON | VARIANTS[app.name] | {key: notice, "kubernetes.executor.podTemplateFile": template})
     return watch
 
 
@@ -87,15 +88,20 @@ def measure(app: Application, watch: PodWatch, delay: float) -> Object:
     return {"variant": app.name, "seconds": round(end - start), "executor_seconds": round(used), **result}
 
 
-def main(variants: list[str]) -> None:
-    if not set(variants) <= VARIANTS.keys():
-        sys.exit(f"{__doc__}\nThe variants are: {' '.join(VARIANTS)}")
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("variants", nargs="*", default=list(VARIANTS)[:3], help=f"any of: {' '.join(VARIANTS)}")
+    parser.add_argument("--notice", type=int, default=DEFAULT_NOTICE, help=f"in seconds (default: {DEFAULT_NOTICE})")
+    args = parser.parse_args()
+    variants: list[str] = args.variants
+    if unknown := set(variants) - VARIANTS.keys():
+        parser.error(f"unknown variant {unknown.pop()}")
     build_decommissioning_image()
     (CLUSTER / "fallback").mkdir()
     (CLUSTER / "fallback").chmod(0o777)
     with ExitStack() as stack, ThreadPoolExecutor(len(variants)) as threads:
         apps = [stack.enter_context(Application(variant)) for variant in variants]
-        watches = [submit(app) for app in apps]
+        watches = [submit(app, args.notice) for app in apps]
         for app in apps:
             app.wait_until("all executors have registered", lambda app=app: app.gate.pods() or app.final_phase())
         # The jobs are staggered, so that their replacements don't compete for the CPU while they start.
@@ -110,4 +116,4 @@ def main(variants: list[str]) -> None:
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:] or list(VARIANTS)[:3])
+    main()

@@ -16,7 +16,7 @@ JAR = Path(os.environ.get("EVENKEEL_JAR", ROOT / "adapters/spark/target/evenkeel
 PYTHON_PATH = [str(path) for path in (HOME / "python", *(HOME / "python/lib").glob("py4j*.zip"))]
 QUICK_JVM = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"  # makes short runs a third faster
 
-Settings = dict[str, object]  # the keys omit the prefix `spark.`
+Settings = dict[str, object]  # the keys omit the prefix `spark.`, and None leaves a key unset
 
 
 def spark_version() -> tuple[int, int]:
@@ -34,7 +34,7 @@ def compile_java(classes: Path | str, *sources: Path) -> None:
 
 def command(arguments: Sequence[object], settings: Settings | None = None, home: Path = HOME) -> list[str]:
     """Returns the command line. The arguments are spark-submit's options, the application, and the application's arguments."""
-    options = [word for key, value in (settings or {}).items() for word in ("--conf", f"spark.{key}={value}")]
+    options = [word for key, value in (settings or {}).items() if value is not None for word in ("--conf", f"spark.{key}={value}")]
     return [str(word) for word in (home / "bin/spark-submit", *options, *arguments)]
 
 

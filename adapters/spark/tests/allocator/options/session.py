@@ -80,6 +80,7 @@ class Session(Application):
         options = {
             "evenkeel.executor.maxMemory": "3g",
             "evenkeel.decommission.enabled": "true",
+            "evenkeel.scaleIn.enabled": "true",
             "evenkeel.decommission.gracePeriod": f"{NOTICE}s",
             f"evenkeel.fallback.node.selector.{self.name}": "-",
         }

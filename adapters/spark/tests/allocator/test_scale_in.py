@@ -1,0 +1,69 @@
+"""Tests scale-in and rerouted fetches with real executors.
+
+    ../../../tests/node/up.sh python3 -m unittest allocator.test_scale_in
+
+Requires SPARK_HOME.
+"""
+
+import re
+import unittest
+
+from allocator.test_cluster_mode import Case
+from rig.cluster_mode import ALLOCATOR, JAR, Application, build_image
+from rig.cost_jobs import SCALE_IN, finish, submit, tail
+
+TWO_EXECUTORS = {"executor.instances": 2, "dynamicAllocation.maxExecutors": 2, "task.maxFailures": 1, "stage.maxConsecutiveAttempts": 1}
+SHORT_TIMEOUT = {"dynamicAllocation.executorIdleTimeout": "3s"}
+
+
+def setUpModule():
+    build_image()
+
+
+class CostCase(Case):
+    def run_job(self, name, plan, settings):
+        with Application(name) as app:
+            outcome = finish(app, submit(app, plan | {"executors": 2}, SCALE_IN | TWO_EXECUTORS | settings))
+            self.assertEqual((outcome.fetch_failures, outcome.repeated_tasks), (0, 0))
+            self.assertNotRegex(outcome.log, "A background task failed|can't follow blocks|differs from Apache's")
+            return outcome
+
+    def assert_one_left_early(self, outcome):
+        self.assertLess(min(end for _, end in outcome.pods), outcome.seconds - 10, outcome.log)
+        self.assertIn("summary: decommissioned: 1 of 1 executor without loss", outcome.log)
+        self.assertRegex(outcome.log, r"summary: scale-in: removed 1 executor, and saved about [1-9]")
+
+
+class Short(CostCase):
+    def test_a_slow_reader_follows_encrypted_blocks(self):
+        settings = {key: "true" for key in ("authenticate", "network.crypto.enabled", "io.encryption.enabled")}
+        # Spark broadcasts the locations, as it does for a large shuffle.
+        settings |= {"shuffle.mapOutput.minSizeForBroadcast": 1}
+        plan = tail(60, reads_slowly=True)
+        plan["stages"][0]["tasks"] = [0.5] * 16
+        self.assert_one_left_early(self.run_job("encrypted", plan, SHORT_TIMEOUT | settings))
+
+
+class Long(CostCase):
+    def test_an_adaptive_join_follows_its_batches_with_the_jar_on_the_class_path(self):
+        settings = {"jars": None, "driver.extraClassPath": JAR, "executor.extraClassPath": JAR}
+        outcome = self.run_job("adaptive", {"join": {"map_seconds": 2, "tail_seconds": 90}}, ALLOCATOR | settings)
+        self.assert_one_left_early(outcome)
+        self.assertRegex(outcome.log, r"summary: peak memory: [1-9]\d+ of 896 MiB requested")
+
+    def test_cached_blocks_move_only_if_they_fit(self):
+        # An executor has about 120 MiB of storage memory, and holds four of the eight blocks.
+        for mebibytes, removed in ((1, "1 executor"), (12, "0 executors")):
+            plan = {"cached": {"bytes": mebibytes << 20, "load_seconds": 3, "steps": 1, "step_seconds": 0, "pause": 25}}
+            outcome = self.run_job(f"cached-{mebibytes}", plan, SHORT_TIMEOUT)
+            self.assertIn(f"summary: scale-in: removed {removed}", outcome.log)
+
+    def test_without_the_setting_the_summary_shows_what_it_would_save(self):
+        outcome = self.run_job("estimate", tail(90, reads_slowly=False), {"evenkeel.scaleIn.enabled": "false"})
+        possible, idle = (int(re.search(rf"{text} (\d+) ", outcome.log)[1]) for text in ("could have saved about", "summary: idle:"))
+        # One executor with two cores is idle for about 85 seconds, less the time that it took to start.
+        self.assertTrue(40 < possible < 180 and possible < idle, outcome.log)
+
+
+if __name__ == "__main__":
+    unittest.main()
