@@ -103,6 +103,26 @@ class Decommissioning(Case):
             self.assert_succeeds(app, "missing records: 0, extra attempts: 0", "decommissioned: 1 of 1 executor without loss")
             self.assertEqual(app.kubectl("logs", app.driver).count("because Evenkeel's jar is not on its class path"), 1)
 
+    def test_a_migration_resumes_after_its_only_peer_is_lost(self):
+        with Application("resumed") as app:
+            app.grant(KUBEFLOW_RULES)
+            # With these settings, the migration starts while the executor's task is still running.
+            at_once = {"decommission.enabled": "true", "storage.decommission.enabled": "true", "evenkeel.decommission.onSignal": "false"}
+            app.submit(["local:///opt/jobs/two_waves.py"], LOSSLESS | at_once | {"task.maxFailures": 4})
+            first = evicted, peer = app.wait_for_tasks()
+            app.kubectl("cordon", "node1")
+            try:
+                app.evict(evicted)
+                wait_for_log(app, f"Executor {executor_id(evicted)} has migrated its map outputs")
+                app.kill(peer)
+                wait_for_log(app, f"Lost executor {executor_id(peer)}")
+                time.sleep(5)  # the migration gives up
+            finally:
+                app.kubectl("uncordon", "node1")
+            app.wait_for_tasks(1, besides=first)
+            app.gate.open()
+            self.assert_succeeds(app, f"Executor {executor_id(evicted)} has left without loss, and migrated 2 map outputs")
+
     def test_a_scale_in_keeps_shuffle_data_and_cached_blocks(self):
         with Application("scale-in") as app:
             app.grant(KUBEFLOW_RULES)

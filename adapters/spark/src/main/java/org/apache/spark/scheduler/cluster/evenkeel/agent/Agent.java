@@ -19,8 +19,8 @@ import scala.reflect.ClassTag$;
 
 /**
  * The only code of Evenkeel that runs in an executor. It installs the {@link ReroutingClient},
- * polls the driver's {@link MoveLog}, and reports the free disk space. If it fails, the executor
- * works as it would without it.
+ * polls the driver's {@link MoveLog}, reports the free disk space, and resumes a {@link Migration}.
+ * If it fails, the executor works as it would without it.
  */
 final class Agent implements ReroutingClient.BlockFinder {
   private static final Logger LOG = Loggers.of(Agent.class);
@@ -108,6 +108,7 @@ final class Agent implements ReroutingClient.BlockFinder {
   }
 
   private void pollUntilStopped() throws InterruptedException {
+    Migration migration = new Migration(env.blockManager());
     while (!env.isStopped()) {
       long seen = moves.seen();
       try {
@@ -126,6 +127,11 @@ final class Agent implements ReroutingClient.BlockFinder {
         LOG.debug("Failed to poll the driver", e);
       }
       STARTED.countDown();
+      try {
+        migration.resumeIfStopped();
+      } catch (Exception | LinkageError e) {
+        LOG.debug("Failed to resume the migration", e);
+      }
       // A leaving executor waits for the confirmation of a new version.
       if (moves.seen() == seen) {
         Thread.sleep(POLL_INTERVAL_MS);

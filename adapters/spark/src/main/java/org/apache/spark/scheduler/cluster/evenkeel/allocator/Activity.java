@@ -50,11 +50,12 @@ final class Activity extends SparkListener {
   Activity(SparkContext sc, Timer timer, LongSupplier startupMs) {
     SparkConf conf = sc.conf();
     this.sc = sc;
-    this.bill =
-        new Bill(
-            new Policies(conf).scalesIn,
-            conf.getInt("spark.dynamicAllocation.minExecutors", 0),
-            Timer.nowMs());
+    // Spark ignores an invalid minimum without dynamic allocation.
+    int minExecutors =
+        conf.getBoolean("spark.dynamicAllocation.enabled", false)
+            ? conf.getInt("spark.dynamicAllocation.minExecutors", 0)
+            : 0;
+    this.bill = new Bill(new Policies(conf).scalesIn, minExecutors, Timer.nowMs());
     this.startupMs = startupMs;
     this.defaultTaskCores = conf.getDouble("spark.task.cpus", 1);
     timer.every(SAMPLE_INTERVAL, this::sample);

@@ -168,10 +168,13 @@ final class Blocks {
     checkpoints.addAll(localCheckpoints(sc, false));
     for (var storage : master.getStorageStatus()) {
       Holdings.Holding holding = new Holdings.Holding();
-      holding.cacheLimit = storage.maxMem();
+      // Running tasks evict the blocks beyond this share of the heap.
+      long heap = storage.maxOnHeapMem().isDefined() ? (Long) storage.maxOnHeapMem().get() : storage.maxMem();
+      holding.cacheLimit = (long) (heap * sc.conf().getDouble("spark.memory.storageFraction", 0.5) / PeerRoom.MAX_FILL);
       Scala.toMap(storage.rddBlocks()).forEach((block, status) -> {
         holding.cacheBytes += status.memSize();
         holding.diskBytes += status.diskSize();
+        holding.largestBlock = Math.max(holding.largestBlock, Math.max(status.memSize(), status.diskSize()));
         holding.isPinned |= !migrates("rddBlocks") || checkpoints.contains(block.asRDDId().get().rddId());
       });
       holdings.put(storage.blockManagerId().executorId(), holding);
@@ -184,6 +187,7 @@ final class Blocks {
       for (MapStatus output : outputs) {
         Holdings.Holding holding = holdings.computeIfAbsent(output.location().executorId(), id -> new Holdings.Holding());
         holding.diskBytes += Math.max(1, sizes.of(output.mapId()));
+        holding.largestBlock = Math.max(holding.largestBlock, sizes.of(output.mapId()));
         holding.isPinned |= !canMove;
       }
     }

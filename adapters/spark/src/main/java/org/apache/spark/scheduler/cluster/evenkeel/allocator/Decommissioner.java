@@ -88,11 +88,11 @@ final class Decommissioner implements TaskResults.Handler {
   /** Whether the application would migrate blocks under Spark's allocator too. */
   private final boolean migratesOnItsOwn;
   /** The executors that had no room for blocks, and are excluded as peers until no executor is leaving. */
-  private final Set<String> formerPeers = new HashSet<>();
+  private final Set<String> formerPeers = ConcurrentHashMap.newKeySet();
   private final Map<String, Leaving> leaving = new HashMap<>();
   /** The executors that are about to leave, and that must not lose a block. */
   private final Set<String> optional = ConcurrentHashMap.newKeySet();
-  /** Those of them that leave only because they are idle, and the ones that have begun to. */
+  /** The executors that leave only because they are idle. */
   private final Set<String> idle = ConcurrentHashMap.newKeySet();
   /** The executors whose pods the cluster is removing. */
   private final Set<String> disrupted = ConcurrentHashMap.newKeySet();
@@ -167,8 +167,9 @@ final class Decommissioner implements TaskResults.Handler {
     holdings.forEach((id, holding) -> {
       holding.diskLimit = diskLimit(id);
       holding.disk = agents.diskOf(id);
+      holding.isExcluded = formerPeers.contains(id);
     });
-    return new Holdings(holdings);
+    return new Holdings(holdings, scheduler.sc().conf().getInt("spark.storage.decommission.shuffleBlocks.maxThreads", 8));
   }
 
   /**
@@ -241,7 +242,11 @@ final class Decommissioner implements TaskResults.Handler {
     peers.removeIf(id -> leaving.containsKey(id) || !backend.isExecutorActive(id));
     Map<Integer, Integer> peersByProfile = new HashMap<>();
     peers.forEach(id -> peersByProfile.merge(backend.getExecutorResourceProfileId(id), 1, Integer::sum));
-    Set<String> recipients = recipients(peers);
+    Set<String> anyRecipients = recipients(peers);
+    boolean isIdleWaiting = leaving.values().stream().anyMatch(executor -> idle.contains(executor.id) && !executor.departure.isMigrating());
+    Set<String> safeRecipients = isIdleWaiting ? holdings().recipients(leaving.keySet(), peers) : anyRecipients;
+    long uploadsSinceMs = leaving.values().stream().filter(executor -> !executor.isStopped)
+        .mapToLong(executor -> executor.departure.uploadsSinceMs(Timer.nowMs())).min().orElse(Long.MAX_VALUE);
 
     for (Leaving executor : leaving.values()) {
       int cachedBlocks = blocks.countCached(managers.get(executor.id), peers);
@@ -256,8 +261,11 @@ final class Decommissioner implements TaskResults.Handler {
       }
       Departure.State state = new Departure.State();
       state.isReplaced = peersByProfile.getOrDefault(group.profile.id(), 0) >= group.target;
+      Set<String> recipients = idle.contains(executor.id) ? safeRecipients : anyRecipients;
+      state.uploadsSinceMs = uploadsSinceMs;
       state.hasPeer = !recipients.isEmpty();
-      state.hasFallbackStorage = blocks.hasFallbackStorage();
+      // Spark would send the map outputs to the peers too, whether or not they have room.
+      state.hasFallbackStorage = blocks.hasFallbackStorage() && !idle.contains(executor.id);
       Long overQuotaSinceMs = group.overQuotaSinceMs;
       state.overQuotaMs = overQuotaSinceMs == null ? 0 : Timer.nowMs() - overQuotaSinceMs;
       state.peerTimeoutMs = gracePeriod.toMillis();
@@ -307,13 +315,6 @@ final class Decommissioner implements TaskResults.Handler {
     candidates.removeAll(formerPeers);
     if (leaving.values().stream().allMatch(executor -> executor.departure.isMigrating())) {
       return candidates;
-    }
-    if (leaving.values().stream().anyMatch(executor -> idle.contains(executor.id) && !executor.departure.isMigrating())) {
-      Set<String> fitting = holdings().recipients(leaving.keySet(), candidates);
-      // An executor that has a deadline needs a peer more than the idle one needs a large margin.
-      if (!fitting.isEmpty() || idle.containsAll(leaving.keySet())) {
-        return fitting;
-      }
     }
     // Spark would try every peer, and so would save blocks that a cautious estimate of the room gives up.
     if (migratesOnItsOwn && leaving.values().stream().noneMatch(executor -> executor.departure.isOptional())) {

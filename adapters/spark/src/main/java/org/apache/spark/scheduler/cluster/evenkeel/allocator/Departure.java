@@ -54,6 +54,8 @@ final class Departure {
     int cachedBlocks;
     /** Whether a running task may still fetch shuffle data from the executor. */
     boolean hasReaders;
+    /** The earliest {@link #uploadsSinceMs} of all executors that are leaving. */
+    long uploadsSinceMs = Long.MAX_VALUE;
 
     int blocks() {
       return outputs + cachedBlocks;
@@ -91,6 +93,7 @@ final class Departure {
   private long outputsChangedAtMs;
   private long blocksChangedAtMs;
   private long redirectedAtMs;
+  private long migratingSinceMs;
 
   Departure(long nowMs, Duration gracePeriod, Kind kind) {
     this.startedAtMs = nowMs;
@@ -113,6 +116,11 @@ final class Departure {
 
   boolean isMigrating() {
     return isMigrating;
+  }
+
+  /** Returns when the executor began to migrate, or the highest value if it has no block left or its migration has stalled. */
+  long uploadsSinceMs(long nowMs) {
+    return isMigrating && blocks > 0 && nowMs - blocksChangedAtMs < gracePeriodMs ? migratingSinceMs : Long.MAX_VALUE;
   }
 
   /** Returns whether the executor needs a replacement for its blocks, even if dynamic allocation wants none for tasks. */
@@ -138,6 +146,7 @@ final class Departure {
     boolean isIdle = nowMs - busyAtMs >= SETTLE_MS;
     if (blocks > 0 && !isMigrating && shouldMigrate(nowMs, state, isIdle)) {
       isMigrating = true;
+      migratingSinceMs = nowMs;
       blocksChangedAtMs = nowMs;
       redirectedAtMs = nowMs;
       return Step.MIGRATE;
@@ -160,7 +169,9 @@ final class Departure {
           && (Math.min(state.overQuotaMs, nowMs - startedAtMs) >= QUOTA_WAIT_MS || nowMs - startedAtMs >= state.peerTimeoutMs);
       return blocksReplacement || (isStalled && kind != Kind.OPTIONAL) ? Step.STOP : Step.WAIT;
     }
-    return isRedirected && isIdle && nowMs - startedAtMs >= PEER_LAG_MS ? Step.STOP : Step.WAIT;
+    // A large block may be on its way here. If it arrived just before the exit, Spark would forget its other copy.
+    boolean mayReceive = nowMs - startedAtMs < PEER_LAG_MS || (kind != Kind.DISRUPTION && state.uploadsSinceMs < startedAtMs);
+    return isRedirected && isIdle && !mayReceive ? Step.STOP : Step.WAIT;
   }
 
   private void observe(long nowMs, State state) {

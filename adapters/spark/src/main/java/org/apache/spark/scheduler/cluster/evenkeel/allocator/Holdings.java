@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.apache.spark.scheduler.cluster.evenkeel.agent.Disk;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.PeerRoom.Storage;
@@ -35,6 +36,12 @@ final class Holdings {
     long cacheBytes;
     long cacheLimit = PeerRoom.UNLIMITED;
 
+    /** The largest block, which one peer has to take whole. */
+    long largestBlock;
+
+    /** Whether Spark currently sends the executor no blocks. */
+    boolean isExcluded;
+
     /** Whether the executor has a block that must not move, or that can't. */
     boolean isPinned;
 
@@ -45,7 +52,14 @@ final class Holdings {
 
   private final Map<String, Holding> executors;
 
-  Holdings(Map<String, Holding> executors) {
+  /**
+   * How many peers an executor sends map outputs to. Spark has a thread for each, and the others
+   * get none.
+   */
+  private final int maxReceivers;
+
+  Holdings(Map<String, Holding> executors, int maxReceivers) {
+    this.maxReceivers = maxReceivers;
     this.executors = executors;
   }
 
@@ -98,7 +112,8 @@ final class Holdings {
    * if they fit nowhere.
    */
   Set<String> recipients(Collection<String> sources, Set<String> peers) {
-    Set<String> fitting = peers;
+    Set<String> fitting =
+        peers.stream().filter(id -> !of(id).isExcluded).collect(Collectors.toSet());
     // Each limit may drop peers, which increases the share of the others under the other limits.
     for (int before = -1; fitting.size() != before; ) {
       before = fitting.size();
@@ -122,8 +137,9 @@ final class Holdings {
 
   private Set<String> withRoom(
       Collection<String> sources, Set<String> peers, Function<Holding, Storage> storage) {
-    return PeerRoom.spread(
-        sources.stream().mapToLong(id -> storage.apply(of(id)).used).sum(),
+    return spread(
+        sources,
+        holding -> storage.apply(holding).used,
         peers.stream().collect(Collectors.toMap(id -> id, id -> storage.apply(of(id)))));
   }
 
@@ -140,6 +156,18 @@ final class Holdings {
           peer,
           new Storage(0, disk == null ? PeerRoom.UNLIMITED : disk.room / sharers.get(disk.id)));
     }
-    return PeerRoom.spread(sources.stream().mapToLong(id -> of(id).diskBytes).sum(), free);
+    return spread(sources, holding -> holding.diskBytes, free);
+  }
+
+  private Set<String> spread(
+      Collection<String> sources, ToLongFunction<Holding> bytes, Map<String, Storage> peers) {
+    long total = sources.stream().map(this::of).mapToLong(bytes).sum();
+    long largest =
+        sources.stream()
+            .map(this::of)
+            .mapToLong(holding -> Math.min(holding.largestBlock, bytes.applyAsLong(holding)))
+            .max()
+            .orElse(0);
+    return PeerRoom.spread(total, Math.max(largest, 2 * total / maxReceivers), peers);
   }
 }

@@ -13,12 +13,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.spark.ExecutorAllocationManager;
 import org.apache.spark.SparkConf;
 import org.apache.spark.scheduler.ExecutorDecommissionInfo;
+import org.apache.spark.scheduler.ShuffleMapTask;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Fleet;
 import org.apache.spark.scheduler.cluster.evenkeel.common.FleetManager;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Groups.Group;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
+import org.apache.spark.scheduler.cluster.evenkeel.common.RunningTasks;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Timer;
 import org.apache.spark.scheduler.cluster.k8s.KubernetesClusterSchedulerBackend;
@@ -116,6 +118,9 @@ final class ScaleIn {
     Set<String> peers = new HashSet<>(registered);
     peers.removeIf(id -> !backend.isExecutorActive(id));
     Set<String> idle = activity.isStreaming() ? Set.of() : idleSurplus(peers);
+    if (!idle.isEmpty()) {
+      idle.removeAll(withRepeatableTasks());
+    }
     Map<String, Integer> removable = new HashMap<>();
     if (!idle.isEmpty()) {
       Holdings holdings = decommissioner.holdings();
@@ -157,6 +162,30 @@ final class ScaleIn {
             scheduler.isExecutorBusy(id)
                 || (reported.containsKey(id) && activity.hasWorkedSince(id, polledAtMs)));
     return idle;
+  }
+
+  /**
+   * Returns the executors whose removal would repeat a finished task. While a map stage runs, Spark
+   * repeats each task with an attempt on a lost executor, unless that attempt's output is now on
+   * another host.
+   */
+  private Set<String> withRepeatableTasks() {
+    Set<String> executors = new HashSet<>();
+    synchronized (scheduler) {
+      RunningTasks.taskSets(scheduler.rootPool())
+          .filter(tasks -> !tasks.isZombie() && tasks.tasks()[0] instanceof ShuffleMapTask)
+          .flatMap(tasks -> Scala.toList(tasks.taskInfos()).stream())
+          .map(entry -> entry._2())
+          .filter(task -> task.failed() || sharesHost(task.host()))
+          .forEach(task -> executors.add(task.executorId()));
+    }
+    return executors;
+  }
+
+  /** Pods have the same address only in the host's network. */
+  private boolean sharesHost(String host) {
+    var executors = scheduler.hostToExecutors().get(host);
+    return executors.isDefined() && executors.get().size() > 1;
   }
 
   private void report(Map<String, Integer> removable, Set<String> peers) {

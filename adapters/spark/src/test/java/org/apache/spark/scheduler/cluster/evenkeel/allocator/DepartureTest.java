@@ -39,6 +39,14 @@ final class DepartureTest {
   }
 
   @Test
+  void anExecutorStaysWhileAnEarlierMigrationMaySendItABlock() {
+    BiConsumer<Integer, Departure.State> uploading = (second, state) -> state.uploadsSinceMs = second < 40 ? -1 : Long.MAX_VALUE;
+    assertEquals(List.of("1 REDIRECT_READERS", "40 STOP"), depart(OPTIONAL, uploading));
+    assertEquals(List.of("1 REDIRECT_READERS", "3 STOP"), depart(OPTIONAL, (second, state) -> state.uploadsSinceMs = 1000));
+    assertTrue(depart(DISRUPTION, uploading).contains("3 STOP"));
+  }
+
+  @Test
   void blocksMigrateOnlyOnceTheyHaveADestination() {
     assertEquals(List.of("0 STOP_SCHEDULING", "100 MIGRATE", "106 REDIRECT_READERS", "107 STOP"), depart(DISRUPTION, (second, state) -> {
       state.hasPeer = second >= 100;

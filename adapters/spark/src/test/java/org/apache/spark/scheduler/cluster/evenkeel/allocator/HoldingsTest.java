@@ -19,7 +19,7 @@ final class HoldingsTest {
   private static final long GIB = 1L << 30;
 
   private final Map<String, Holding> executors = new HashMap<>();
-  private final Holdings holdings = new Holdings(executors);
+  private final Holdings holdings = new Holdings(executors, 8);
 
   private Holding add(String id, long diskGib) {
     Holding holding = new Holding();
@@ -72,6 +72,26 @@ final class HoldingsTest {
     for (int index = 0; index < 8; index++) {
       add("peer" + index, 0).disk = new Disk("node", 9 * GIB);
     }
+    assertEquals(List.of(), removable("idle"));
+  }
+
+  @Test
+  void manyPeersHelpNeitherWithOneLargeBlockNorBeyondSparksThreads() {
+    Holding idle = add("idle", 10);
+    for (int index = 0; index < 50; index++) {
+      add("peer" + index, 0).disk = new Disk("node" + index, 10 * GIB);
+    }
+    assertEquals(List.of("idle"), removable("idle"));
+    idle.largestBlock = 10 * GIB;
+    assertEquals(List.of(), removable("idle"));
+    add("idle", 50);
+    assertEquals(List.of(), removable("idle"));
+  }
+
+  @Test
+  void aPeerThatSparkSendsNoBlocksIsNoRecipient() {
+    add("idle", 1);
+    add("excluded", 0).isExcluded = true;
     assertEquals(List.of(), removable("idle"));
   }
 
