@@ -253,6 +253,45 @@ spec:
     }
 }
 
+const FLEET: &str = "
+apiVersion: evenkeel.dev/v1alpha1
+kind: Fleet
+metadata: {name: tasks}
+spec: {workloadRef: {name: tasks}}
+";
+
+#[test]
+fn validate_names_a_misspelled_api_version_or_kind() {
+    let service = "apiVersion: v1\nkind: Service\nmetadata: {name: web}\n";
+    let wrong_version = "Fleet tasks: apiVersion: expected evenkeel.dev/v1alpha1";
+    for manifest in [
+        FLEET.to_owned(),
+        format!("{FLEET}---\n{service}"),
+        format!("{service}---{FLEET}"),
+    ] {
+        let (code, _, errors) = evenkeel("validate -", &manifest);
+        assert_eq!((code, &*errors), (0, ""));
+        for (right, wrong, message) in [
+            ("evenkeel.dev", "evenkel.dev", wrong_version),
+            ("v1alpha1", "v1alpha", wrong_version),
+            ("apiVersion", "apiversion", wrong_version),
+            ("Fleet", "Flet", "Fleet tasks: kind: expected Fleet"),
+        ] {
+            let (code, _, errors) = evenkeel("validate -", &manifest.replace(right, wrong));
+            assert_eq!(code, 2, "{wrong}");
+            assert!(errors.contains(message), "{wrong}: {errors}");
+        }
+    }
+}
+
+#[test]
+fn validate_skips_a_fleet_of_another_api_group_with_a_warning() {
+    let other = "apiVersion: example.com/v1\nkind: Fleet\nmetadata: {name: games}\n";
+    let (code, text, errors) = evenkeel("validate -", &format!("{FLEET}---\n{other}"));
+    assert_eq!((code, &*text), (0, "standard input: valid: Fleet tasks\n"));
+    assert!(errors.contains("skipped Fleet games"), "{errors}");
+}
+
 #[test]
 fn import_as_a_fleet_needs_a_single_workload() {
     let two = format!("{DEPLOYMENT}---{}", DEPLOYMENT.replace("tasks", "mail"));

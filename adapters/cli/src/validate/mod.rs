@@ -17,16 +17,15 @@ use evenkeel::{
 };
 use serde_json::Value;
 
+/// The only version of the Fleet resource that the API server accepts.
+const FLEET_API_VERSION: &str = "evenkeel.dev/v1alpha1";
+
 /// Validates the file and prints a one-line summary.
 pub fn validate(args: &ValidateArgs) -> Result<Exit, CliError> {
     let (name, text) = (stdio::input_name(&args.file), stdio::read_text(&args.file)?);
     let documents = evenkeel_import::documents(&text, &name).unwrap_or_default();
-    let fleets: Vec<_> = documents
-        .iter()
-        .filter(|it| operator::is_fleet(it))
-        .collect();
-    if !fleets.is_empty() {
-        return validate_fleets(&name, &fleets);
+    if documents.iter().any(resembles_fleet) {
+        return validate_fleets(&name, &documents);
     }
     let (file, keys) = file::parse_with_keys(&text, &name, args.cluster.map(Into::into))?;
     print_warnings(&file);
@@ -38,11 +37,41 @@ pub fn validate(args: &ValidateArgs) -> Result<Exit, CliError> {
     Ok(print::line(&summary))
 }
 
-fn validate_fleets(file: &str, fleets: &[&Value]) -> Result<Exit, CliError> {
+/// Returns whether the `apiVersion` of a document names Evenkeel's API group.
+fn has_fleet_group(document: &Value) -> bool {
+    let api_version = document["apiVersion"].as_str().unwrap_or_default();
+    api_version.starts_with("evenkeel.dev/")
+}
+
+/// Returns whether a document is a Fleet, allowing for a mistake in its `apiVersion` or `kind`.
+fn resembles_fleet(document: &Value) -> bool {
+    document["kind"] == "Fleet" || has_fleet_group(document)
+}
+
+/// Checks the `apiVersion` and the `kind` of a Fleet, and then its spec.
+fn validate_fleet(fleet: &Value) -> Result<(), String> {
+    if fleet["apiVersion"] != FLEET_API_VERSION {
+        return Err(format!("apiVersion: expected {FLEET_API_VERSION}"));
+    }
+    if fleet["kind"] != "Fleet" {
+        return Err("kind: expected Fleet".to_owned());
+    }
+    operator::validate(fleet)
+}
+
+fn validate_fleets(file: &str, documents: &[Value]) -> Result<Exit, CliError> {
+    let has_fleet = documents.iter().any(operator::is_fleet);
     let mut text = String::new();
-    for fleet in fleets {
+    for fleet in documents.iter().filter(|it| resembles_fleet(it)) {
         let name = one_line(fleet["metadata"]["name"].as_str().unwrap_or_default());
-        operator::validate(fleet).map_err(|error| format!("{file}: Fleet {name}: {error}"))?;
+        // Other projects also have a kind named Fleet, and a manifest may contain both.
+        if has_fleet && !has_fleet_group(fleet) {
+            print::warning(&format!(
+                "{file}: skipped Fleet {name}, because its apiVersion is not {FLEET_API_VERSION}"
+            ));
+            continue;
+        }
+        validate_fleet(fleet).map_err(|error| format!("{file}: Fleet {name}: {error}"))?;
         text += &format!("{file}: valid: Fleet {name}\n");
     }
     Ok(print::text(&text))
