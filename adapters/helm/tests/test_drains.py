@@ -1,6 +1,6 @@
 """Drains three real nodes in turn, under a Fleet and two Deployments whose workers always have a task and die on SIGTERM.
 
-It prints the figures of the table in docs/drains.md.
+It prints the figures behind the table of node drains in docs/comparison.md.
 """
 
 import subprocess
