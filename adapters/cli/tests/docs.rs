@@ -4,7 +4,7 @@
 use evenkeel::{
     api::labels,
     core::{
-        details::Reason,
+        details::{Problem, Reason},
         output::Cause,
         plan::{Finding, Unmet},
     },
@@ -197,7 +197,7 @@ fn variant_names<T: DeserializeOwned>() -> BTreeSet<String> {
         .err()
         .expect("an unknown variant is rejected");
     let text = error.to_string();
-    let (_, list) = text.split_once("expected one of ").expect("a list");
+    let (_, list) = text.split_once(", expected ").expect("a list");
     let variant_names = list.split('`').skip(1).step_by(2);
     variant_names.map(str::to_owned).collect()
 }
@@ -272,6 +272,87 @@ fn the_runbook_explains_each_precise_reason() {
     let missing = Reason::ALL.iter().filter(|reason| !is_explained(reason));
     let missing: Vec<_> = missing.map(name).collect();
     assert!(missing.is_empty(), "docs/operating.md lacks {missing:?}");
+}
+
+/// Asserts that the runbook's section with this heading names each of `names`.
+fn assert_in_runbook(heading: &str, names: &BTreeSet<String>) {
+    let text = page("docs/operating.md");
+    let section = sections(&text).into_iter().find(|it| it.0 == heading);
+    let (_, body) = section.expect("the runbook has the section");
+    let is_missing = |name: &&String| !body.contains(&format!("`{name}`"));
+    let missing: Vec<_> = names.iter().filter(is_missing).collect();
+    assert!(!names.is_empty(), "found no names for {heading:?}");
+    assert!(missing.is_empty(), "{heading:?} lacks {missing:?}");
+}
+
+/// Returns the one-word string literals of a source file in adapters/, without those of its tests.
+fn word_literals(file: &str) -> Vec<String> {
+    let source = page(&format!("adapters/{file}"));
+    let source = source.split("#[cfg(test)]").next().unwrap_or_default();
+    let is_letter = |c: char| c.is_ascii_alphabetic() || c == '_';
+    let is_word = |part: &&str| !part.is_empty() && part.chars().all(is_letter);
+    let words = source.split('"').filter(is_word);
+    words.map(str::to_owned).collect()
+}
+
+/// `BlockedReason` accepts unknown names, so serde's error can't list its variants.
+#[test]
+fn the_runbook_explains_each_reason_of_a_blocked_group() {
+    let source = page("adapters/runtime/src/status.rs");
+    let (_, rest) = source.split_once("enum BlockedReason {").expect("the enum");
+    let (body, _) = rest.split_once("\n}").expect("the end of the enum");
+    let mut names = BTreeSet::new();
+    for line in body.lines().map(str::trim) {
+        if line.starts_with(char::is_uppercase) && line != "Unknown," {
+            let mut name = String::new();
+            for letter in line.trim_end_matches(',').chars() {
+                if letter.is_uppercase() && !name.is_empty() {
+                    name.push('_');
+                }
+                name.push(letter.to_ascii_lowercase());
+            }
+            names.insert(name);
+        }
+    }
+    assert_in_runbook("A group is blocked", &names);
+}
+
+/// The operator writes the types and the reasons of conditions as literals in CamelCase.
+#[test]
+fn the_runbook_explains_each_reason_of_a_fleet_condition() {
+    let files = [
+        "operator/src/status.rs",
+        "operator/src/drains/mod.rs",
+        "operator/src/drains/protection.rs",
+        "operator/src/workload/mod.rs",
+        "operator/src/workload/status.rs",
+    ];
+    // These are the values of a condition's status, and the type and the reasons of Events.
+    let others = [
+        "True",
+        "False",
+        "Normal",
+        "NoDrainProtection",
+        "DeploymentScaled",
+        "DeploymentScaleFailed",
+    ];
+    let mut names: BTreeSet<_> = files.into_iter().flat_map(word_literals).collect();
+    names.retain(|name| name.starts_with(char::is_uppercase) && !others.contains(&name.as_str()));
+    assert_in_runbook("Conditions of a Fleet resource", &names);
+}
+
+/// The adapters add problems to those of the core, and name them with literals in snake case.
+#[test]
+fn the_runbook_explains_each_problem() {
+    let files = [
+        "driver/src/api/access.rs",
+        "http/src/users.rs",
+        "operator/src/client.rs",
+    ];
+    let mut names: BTreeSet<_> = files.into_iter().flat_map(word_literals).collect();
+    names.retain(|name| name.contains('_'));
+    names.extend(variant_names::<Problem>());
+    assert_in_runbook("Problems in the status", &names);
 }
 
 /// Returns all metric names in `text`.
