@@ -415,6 +415,20 @@ fn alerts_fire_when_they_should() {
 }
 
 #[test]
+fn each_checked_release_is_listed_with_its_commit() {
+    let script = page(".ci/release-parts/released.sh");
+    let calls = script.split("\ncheck_release ").skip(1);
+    let commits: Vec<_> = calls.filter_map(|call| call.lines().next()).collect();
+    assert!(!commits.is_empty());
+    for name in ["docs/compatibility.md", "docs/CHANGELOG.md"] {
+        let text = page(name);
+        for commit in &commits {
+            assert!(text.contains(&format!("`{commit}`")), "{name}: {commit}");
+        }
+    }
+}
+
+#[test]
 fn labels_are_in_the_compatibility_page() {
     let text = page("docs/compatibility.md");
     for label in [
