@@ -18,7 +18,6 @@ use super::{
     fields,
     fleet::{ClusterKind, FleetKeys},
     group::{GroupKeys, InheritEnv, ShrinkKey},
-    values::Duration,
 };
 use evenkeel_api::{owner::Owner, quantity::Quantity};
 use evenkeel_core::{Span, config::EngineMode, input::Shutdown};

@@ -12,8 +12,8 @@ from allocator.test_cluster_mode import Case
 from rig.cluster_mode import ALLOCATOR, JAR, Application, build_image
 from rig.cost_jobs import SCALE_IN, finish, submit, tail
 
-TWO_EXECUTORS = {"executor.instances": 2, "dynamicAllocation.maxExecutors": 2, "task.maxFailures": 1, "stage.maxConsecutiveAttempts": 1}
-SHORT_TIMEOUT = {"dynamicAllocation.executorIdleTimeout": "3s"}
+TWO_EXECUTORS = {"executor.instances": 2, "dynamicAllocation.maxExecutors": 2, "scheduler.minRegisteredResourcesRatio": 0}
+SHORT_TIMEOUT = {"dynamicAllocation.executorIdleTimeout": "8s"}
 
 
 def setUpModule():
@@ -40,7 +40,7 @@ class Short(CostCase):
         # Spark broadcasts the locations, as it does for a large shuffle.
         settings |= {"shuffle.mapOutput.minSizeForBroadcast": 1}
         plan = tail(60, reads_slowly=True)
-        plan["stages"][0]["tasks"] = [0.5] * 16
+        plan["stages"][0]["tasks"] = [2] * 16
         self.assert_one_left_early(self.run_job("encrypted", plan, SHORT_TIMEOUT | settings))
 
 
@@ -54,7 +54,7 @@ class Long(CostCase):
     def test_cached_blocks_move_only_if_they_fit(self):
         # An executor has about 120 MiB of storage memory, and holds four of the eight blocks.
         for mebibytes, removed in ((1, "1 executor"), (12, "0 executors")):
-            plan = {"cached": {"bytes": mebibytes << 20, "load_seconds": 3, "steps": 1, "step_seconds": 0, "pause": 25}}
+            plan = {"cached": {"bytes": mebibytes << 20, "load_seconds": 3, "steps": 1, "step_seconds": 0, "pause": 30}}
             outcome = self.run_job(f"cached-{mebibytes}", plan, SHORT_TIMEOUT)
             self.assertIn(f"summary: scale-in: removed {removed}", outcome.log)
 

@@ -63,10 +63,11 @@ impl<S: Scope> Reducer<'_, S> {
         {
             return;
         }
+        let now = self.now;
         if let Some(created_at) = executor.created_at()
             && let Some(state) = self.groups.get_mut(&executor.group)
         {
-            state.start_times.record(created_at.age(self.now));
+            state.start_times.record(created_at.age(now));
         }
     }
 }

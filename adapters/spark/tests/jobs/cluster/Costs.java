@@ -18,6 +18,7 @@ import org.apache.spark.HashPartitioner;
 import org.apache.spark.ShuffleDependency;
 import org.apache.spark.TaskContext;
 import org.apache.spark.TaskFailedReason;
+import org.apache.spark.api.java.JavaFutureAction;
 import org.apache.spark.api.java.JavaPairRDD;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -55,10 +56,9 @@ public final class Costs extends SparkListener {
     try (JavaSparkContext sc = new JavaSparkContext()) {
       Costs job = new Costs();
       sc.sc().addSparkListener(job);
-      while (((ExecutorAllocationClient) sc.sc().schedulerBackend()).getExecutorIds().size()
-          < plan.path("executors").asInt()) {
-        Thread.sleep(200);
-      }
+      if (plan.has("executors")) {
+ awaitExecutors(sc, plan.get("executors").asInt());
+}
       boolean isCorrect =
           plan.has("stages")
               ? job.stages(sc, plan.get("stages"))
@@ -69,6 +69,16 @@ public final class Costs extends SparkListener {
           "result: {\"correct\": %b, \"end_ms\": %d, \"fetch_failures\": %s, \"repeated_tasks\": %s, \"moved_bytes\": %s}%n",
           isCorrect, endMs, job.fetchFailures, job.repeatedTasks, job.movedBytes);
     }
+  }
+
+  /** Keeps tasks running meanwhile, because dynamic allocation would remove an idle executor. */
+  private static void awaitExecutors(JavaSparkContext sc, int count) throws InterruptedException {
+    sc.setLocalProperty("spark.job.interruptOnCancel", "true");
+    JavaFutureAction<Void> filler = sc.parallelize(Collections.nCopies(SLOTS, 0), SLOTS).foreachAsync(ignored -> sleep(3600));
+    while (((ExecutorAllocationClient) sc.sc().schedulerBackend()).getExecutorIds().size() < count) {
+      Thread.sleep(200);
+    }
+    filler.cancel(true);
   }
 
   /**
