@@ -51,12 +51,16 @@ class Long(CostCase):
         self.assert_one_left_early(outcome)
         self.assertRegex(outcome.log, r"summary: peak memory: [1-9]\d+ of 896 MiB requested")
 
-    def test_cached_blocks_move_only_if_they_fit(self):
+    def test_cached_blocks_move_only_if_they_fit_and_can_be_sent(self):
         # An executor has about 120 MiB of storage memory, and holds four of the eight blocks.
-        for mebibytes, removed in ((1, "1 executor"), (12, "0 executors")):
-            plan = {"cached": {"bytes": mebibytes << 20, "load_seconds": 3, "steps": 1, "step_seconds": 0, "pause": 30}}
-            outcome = self.run_job(f"cached-{mebibytes}", plan, SHORT_TIMEOUT)
-            self.assertIn(f"summary: scale-in: removed {removed}", outcome.log)
+        cases = {
+            "fitting": ({"bytes": 1 << 20}, "summary: scale-in: removed 1 executor"),
+            "large": ({"bytes": 6 << 20}, "stays while no other executor can take its data(?s:.*)removed 0 executors"),
+            "objects": ({"bytes": 1 << 20, "objects": True}, "stays while it holds a block that can't move(?s:.*)removed 0 executors"),
+        }
+        for name, (blocks, expected) in cases.items():
+            plan = {"cached": blocks | {"load_seconds": 3, "steps": 1, "step_seconds": 0, "pause": 30}}
+            self.assertRegex(self.run_job(f"cached-{name}", plan, SHORT_TIMEOUT).log, expected)
 
     def test_without_the_setting_the_summary_shows_what_it_would_save(self):
         outcome = self.run_job("estimate", tail(90, reads_slowly=False), {"evenkeel.scaleIn.enabled": "false"})

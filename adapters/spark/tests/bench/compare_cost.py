@@ -24,7 +24,7 @@ JOBS: dict[str, Object] = {
     "tail": tail(300, reads_slowly=False),
     "slow-reader": tail(300, reads_slowly=True),
     "join": {"join": {"map_seconds": 30, "tail_seconds": 240}},
-    "cached": {"cached": {"bytes": 8 << 20, "load_seconds": 30, "steps": 5, "step_seconds": 15, "pause": 120}},
+    "cached": {"cached": {"bytes": 2 << 20, "load_seconds": 30, "steps": 5, "step_seconds": 15, "pause": 120}},
     "even": {"stages": [{"tasks": [20] * 4 * SLOTS, "bytes": 2_400_000}] * 3},
 }
 # Spark's own decommissioning, without the delays of its defaults.

@@ -6,6 +6,7 @@ stages   a list of stages. Each has `tasks`, the duration of each task, and opti
          `bytes` of shuffle data, which the next stage reads. It reads its own input first, or with `reads_slowly` while it runs.
 join     an adaptive SQL join. Its map tasks take `map_seconds`, and one key takes `tail_seconds` in the join.
 cached   eight blocks of `bytes` that take `load_seconds`. The job runs `steps` of `step_seconds` on them before and after a `pause`.
+         With `objects`, the blocks are cached without being serialized.
 
 With `executors`, the job first waits until that many have registered.
 """

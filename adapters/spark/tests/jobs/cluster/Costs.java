@@ -32,6 +32,7 @@ import org.apache.spark.sql.api.java.UDF1;
 import org.apache.spark.sql.api.java.UDF2;
 import org.apache.spark.sql.types.DataTypes;
 import org.apache.spark.storage.ShuffleDataBlockId;
+import org.apache.spark.storage.StorageLevel;
 import org.apache.spark.util.LongAccumulator;
 import scala.Tuple2;
 import scala.concurrent.Await;
@@ -57,8 +58,8 @@ public final class Costs extends SparkListener {
       Costs job = new Costs();
       sc.sc().addSparkListener(job);
       if (plan.has("executors")) {
- awaitExecutors(sc, plan.get("executors").asInt());
-}
+        awaitExecutors(sc, plan.get("executors").asInt());
+      }
       boolean isCorrect =
           plan.has("stages")
               ? job.stages(sc, plan.get("stages"))
@@ -74,8 +75,10 @@ public final class Costs extends SparkListener {
   /** Keeps tasks running meanwhile, because dynamic allocation would remove an idle executor. */
   private static void awaitExecutors(JavaSparkContext sc, int count) throws InterruptedException {
     sc.setLocalProperty("spark.job.interruptOnCancel", "true");
-    JavaFutureAction<Void> filler = sc.parallelize(Collections.nCopies(SLOTS, 0), SLOTS).foreachAsync(ignored -> sleep(3600));
-    while (((ExecutorAllocationClient) sc.sc().schedulerBackend()).getExecutorIds().size() < count) {
+    JavaFutureAction<Void> filler =
+        sc.parallelize(Collections.nCopies(SLOTS, 0), SLOTS).foreachAsync(ignored -> sleep(3600));
+    while (((ExecutorAllocationClient) sc.sc().schedulerBackend()).getExecutorIds().size()
+        < count) {
       Thread.sleep(200);
     }
     filler.cancel(true);
@@ -189,7 +192,10 @@ public final class Costs extends SparkListener {
                   loads.add(1);
                   return noise(bytes);
                 })
-            .cache();
+            .persist(
+                plan.path("objects").asBoolean()
+                    ? StorageLevel.MEMORY_ONLY()
+                    : StorageLevel.MEMORY_ONLY_SER());
     boolean isCorrect = table.count() == SLOTS;
     int steps = plan.get("steps").asInt();
     for (int step = 0; step < 2 * steps; step++) {

@@ -166,16 +166,18 @@ final class Blocks {
     // A task that misses a block while it moves computes the block again, which a local checkpoint doesn't allow.
     Set<Integer> checkpoints = new HashSet<>(localCheckpoints(sc, true));
     checkpoints.addAll(localCheckpoints(sc, false));
+    Set<Integer> serializable = Scala.toMap(sc.getPersistentRDDs()).values().stream()
+        .filter(rdd -> isAlwaysSerializable(rdd.elementClassTag().runtimeClass())).map(RDD::id).collect(Collectors.toSet());
     for (var storage : master.getStorageStatus()) {
       Holdings.Holding holding = new Holdings.Holding();
-      // Running tasks evict the blocks beyond this share of the heap.
-      long heap = storage.maxOnHeapMem().isDefined() ? (Long) storage.maxOnHeapMem().get() : storage.maxMem();
-      holding.cacheLimit = (long) (heap * sc.conf().getDouble("spark.memory.storageFraction", 0.5) / PeerRoom.MAX_FILL);
+      holding.cacheLimit = storage.maxOnHeapMem().isDefined() ? (Long) storage.maxOnHeapMem().get() : storage.maxMem();
       Scala.toMap(storage.rddBlocks()).forEach((block, status) -> {
         holding.cacheBytes += status.memSize();
         holding.diskBytes += status.diskSize();
         holding.largestBlock = Math.max(holding.largestBlock, Math.max(status.memSize(), status.diskSize()));
-        holding.isPinned |= !migrates("rddBlocks") || checkpoints.contains(block.asRDDId().get().rddId());
+        int rdd = block.asRDDId().get().rddId();
+        boolean hasObjects = status.memSize() > 0 && status.storageLevel().deserialized();
+        holding.isPinned |= !migrates("rddBlocks") || checkpoints.contains(rdd) || (hasObjects && !serializable.contains(rdd));
       });
       holdings.put(storage.blockManagerId().executorId(), holding);
     }
@@ -192,6 +194,12 @@ final class Blocks {
       }
     }
     return holdings;
+  }
+
+  /** Spark caches any object in memory, and finds out only during a migration that it can't be sent. */
+  private static boolean isAlwaysSerializable(Class<?> type) {
+    return type.isArray() ? isAlwaysSerializable(type.getComponentType())
+        : type.isPrimitive() || type == String.class || type.getName().equals("org.apache.spark.sql.columnar.CachedBatch");
   }
 
   /** Returns each executor's storage memory. The result is empty if Spark would move every block that it evicts to disk. */

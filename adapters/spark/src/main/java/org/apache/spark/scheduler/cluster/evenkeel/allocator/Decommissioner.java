@@ -165,6 +165,7 @@ final class Decommissioner implements TaskResults.Handler {
   Holdings holdings() {
     Map<String, Holdings.Holding> holdings = blocks.holdings(outputSizes);
     holdings.forEach((id, holding) -> {
+      holding.profile = backend.getExecutorResourceProfileId(id);
       holding.diskLimit = diskLimit(id);
       holding.disk = agents.diskOf(id);
       holding.isExcluded = formerPeers.contains(id);

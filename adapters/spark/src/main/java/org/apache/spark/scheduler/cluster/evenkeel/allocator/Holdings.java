@@ -9,10 +9,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.apache.spark.scheduler.cluster.evenkeel.agent.Disk;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.PeerRoom.Storage;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Groups;
 
 /**
  * The data on each executor and the room for more. It decides which idle executors can hand their
@@ -23,8 +25,16 @@ final class Holdings {
   /** The assumed limit of local directories if neither their size nor their free space is known. */
   static final long UNKNOWN_DISK_LIMIT = 2L << 30;
 
+  /**
+   * The share of any limit that a recipient may reach. It needs the rest for its running tasks, and
+   * for all new tasks until the executors that have left are replaced.
+   */
+  private static final double MAX_FILL = 0.25;
+
   /** What one executor holds, in bytes. */
   static final class Holding {
+    int profile = Groups.DEFAULT_PROFILE;
+
     /** Map outputs and cached blocks in the local directories. */
     long diskBytes;
 
@@ -78,16 +88,18 @@ final class Holdings {
   }
 
   /**
-   * Returns as many of the {@code idle} executors as can leave together, those with the least data
-   * first. {@code peers} are all executors that are not {@code leaving}, and at least one of them
-   * stays.
+   * Returns as many of the {@code idle} executors as can leave together, those of other profiles
+   * than the default first, and then those with the least data. {@code peers} are all executors
+   * that are not {@code leaving}, and at least one of them stays.
    */
   List<String> removable(Collection<String> idle, Set<String> peers, Set<String> leaving) {
     List<String> candidates =
         idle.stream()
             .filter(id -> peers.contains(id) && !of(id).isPinned)
             .sorted(
-                Comparator.<String>comparingLong(id -> of(id).bytes())
+                Comparator.<String, Boolean>comparing(
+                        id -> of(id).profile == Groups.DEFAULT_PROFILE)
+                    .thenComparingLong(id -> of(id).bytes())
                     .thenComparing(Comparator.naturalOrder()))
             .collect(Collectors.toList());
     int fitting = 0;
@@ -112,8 +124,18 @@ final class Holdings {
    * if they fit nowhere.
    */
   Set<String> recipients(Collection<String> sources, Set<String> peers) {
+    // The data would keep an executor of a special profile, such as one with a GPU, after its stage
+    // has ended.
+    Predicate<Holding> isSuitable =
+        peer ->
+            peer.profile == Groups.DEFAULT_PROFILE
+                || sources.stream()
+                    .map(this::of)
+                    .allMatch(source -> source.bytes() == 0 || source.profile == peer.profile);
     Set<String> fitting =
-        peers.stream().filter(id -> !of(id).isExcluded).collect(Collectors.toSet());
+        peers.stream()
+            .filter(id -> !of(id).isExcluded && isSuitable.test(of(id)))
+            .collect(Collectors.toSet());
     // Each limit may drop peers, which increases the share of the others under the other limits.
     for (int before = -1; fitting.size() != before; ) {
       before = fitting.size();
@@ -168,6 +190,6 @@ final class Holdings {
             .mapToLong(holding -> Math.min(holding.largestBlock, bytes.applyAsLong(holding)))
             .max()
             .orElse(0);
-    return PeerRoom.spread(total, Math.max(largest, 2 * total / maxReceivers), peers);
+    return PeerRoom.spread(total, Math.max(largest, 2 * total / maxReceivers), MAX_FILL, peers);
   }
 }

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 final class PeerRoom {
   static final long UNLIMITED = Long.MAX_VALUE;
   /** The share of a limit that blocks may fill. Running tasks need the rest. */
-  static final double MAX_FILL = 0.6;
+  private static final double MAX_FILL = 0.6;
   /** The share of a container's memory that is assumed to be free for directories in memory. */
   private static final double FREE_MEMORY = 0.05;
 
@@ -63,20 +63,20 @@ final class PeerRoom {
     }
     // The blocks of an executor fit into an empty one with the same limit, whatever that limit is.
     List<String> empty = select(peers, peer -> peer.used == 0 && peer.limit >= fullest.limit);
-    Set<String> fitting = spread(total, 0, peers);
+    Set<String> fitting = spread(total, 0, MAX_FILL, peers);
     boolean hasEnoughEmpty = empty.size() >= leaving.stream().filter(storage -> storage.used > 0).count();
     return fitting.isEmpty() && hasEnoughEmpty ? Set.copyOf(empty) : fitting;
   }
 
-  /** Returns the largest set of peers that can take {@code total} more bytes and stay well below their limits. One may get {@code minShare}. */
-  static Set<String> spread(long total, long minShare, Map<String, Storage> peers) {
+  /** Returns the largest set of peers that can take {@code total} more bytes and stay within a share of their limits. One may get {@code minShare}. */
+  static Set<String> spread(long total, long minShare, double maxFill, Map<String, Storage> peers) {
     if (total == 0) {
       return peers.keySet();
     }
     for (int count = peers.size(); count > 0; count--) {
       // A fast peer receives more than its share.
       long share = Math.min(total, Math.max(minShare, 2 * total / count));
-      List<String> fitting = select(peers, peer -> peer.used + share <= MAX_FILL * peer.limit);
+      List<String> fitting = select(peers, peer -> peer.used + share <= maxFill * peer.limit);
       if (fitting.size() >= count) {
         return Set.copyOf(fitting);
       }

@@ -68,6 +68,9 @@ final class ScaleIn {
    */
   private final Map<String, Boolean> offered = new ConcurrentHashMap<>();
 
+  /** The executors for which the log says why they stay. */
+  private final Set<String> explained = new HashSet<>();
+
   private long polledAtMs = Timer.nowMs();
   private long nextPollMs = polledAtMs;
   private long nextRepeatMs = polledAtMs;
@@ -128,8 +131,19 @@ final class ScaleIn {
         removable.put(id, holdings.keep(id));
         offered.put(id, holdings.of(id).bytes() > 0);
       }
+      for (String id : idle) {
+        if (!removable.containsKey(id) && holdings.of(id).bytes() > 0 && explained.add(id)) {
+          LOG.info(
+              "Executor {} is idle, but stays while {}",
+              id,
+              holdings.of(id).isPinned
+                  ? "it holds a block that can't move"
+                  : "no other executor can take its data");
+        }
+      }
     }
     offered.keySet().retainAll(registered);
+    explained.retainAll(registered);
     report(removable, peers);
     polledAtMs = startMs;
     nextPollMs = startMs + PAUSE_FACTOR * (Timer.nowMs() - startMs);

@@ -58,7 +58,7 @@ final class HoldingsTest {
 
   @Test
   void onlyAsManyLeaveAsTheDisksCanTake() {
-    add("busy", 10).disk = new Disk("node", 30 * GIB);
+    add("busy", 10).disk = new Disk("node", 60 * GIB);
     add("a", 10).disk = new Disk("full", 0);
     add("b", 10).disk = new Disk("full", 0);
     assertEquals(List.of("a"), removable("a", "b"));
@@ -79,7 +79,7 @@ final class HoldingsTest {
   void manyPeersHelpNeitherWithOneLargeBlockNorBeyondSparksThreads() {
     Holding idle = add("idle", 10);
     for (int index = 0; index < 50; index++) {
-      add("peer" + index, 0).disk = new Disk("node" + index, 10 * GIB);
+      add("peer" + index, 0).disk = new Disk("node" + index, 20 * GIB);
     }
     assertEquals(List.of("idle"), removable("idle"));
     idle.largestBlock = 10 * GIB;
@@ -96,18 +96,37 @@ final class HoldingsTest {
   }
 
   @Test
+  void aRecipientKeepsMostOfItsLimitForItsOwnTasks() {
+    add("busy", 16).diskLimit = 100 * GIB;
+    add("idle", 16);
+    assertEquals(List.of(), removable("idle"));
+    add("idle", 9);
+    assertEquals(List.of("idle"), removable("idle"));
+  }
+
+  @Test
+  void dataNeverKeepsAnExecutorOfASpecialProfile() {
+    add("a", 1);
+    add("b", 2);
+    add("gpu", 5).profile = 1;
+    assertEquals(List.of("a"), removable("a", "b"));
+    assertEquals(Set.of("b"), holdings.recipients(List.of("a"), Set.of("b", "gpu")));
+    assertEquals(List.of("gpu", "a"), removable("a", "b", "gpu"));
+  }
+
+  @Test
   void aDiskOfUnknownSizeTakesLittle() {
     add("busy", 0).disk = null;
-    add("small", 1);
+    add("small", 0).diskBytes = GIB / 2;
     assertEquals(List.of("small"), removable("small"));
-    executors.get("small").diskBytes = 2 * GIB;
+    executors.get("small").diskBytes = GIB;
     assertEquals(List.of(), removable("small"));
   }
 
   @Test
   void anExecutorWhoseCachedBlocksFitNowhereStays() {
     Holding busy = add("busy", 0);
-    busy.cacheLimit = 10 * GIB;
+    busy.cacheLimit = 20 * GIB;
     busy.cacheBytes = 4 * GIB;
     add("idle", 0).cacheBytes = 4 * GIB;
     assertEquals(List.of(), removable("idle"));
@@ -130,14 +149,14 @@ final class HoldingsTest {
       executors.clear();
       Set<String> idle = new HashSet<>();
       Disk[] disks = {
-        new Disk("x", random.nextInt(60) * GIB), new Disk("y", random.nextInt(200) * GIB)
+        new Disk("x", random.nextInt(60) * GIB), new Disk("y", random.nextInt(500) * GIB)
       };
       for (int index = 2 + random.nextInt(8); index > 0; index--) {
         Holding holding = add("executor" + index, random.nextInt(10));
         holding.disk = disks[random.nextInt(disks.length)];
-        holding.diskLimit = random.nextBoolean() ? PeerRoom.UNLIMITED : 40 * GIB;
+        holding.diskLimit = random.nextBoolean() ? PeerRoom.UNLIMITED : 100 * GIB;
         holding.cacheBytes = random.nextInt(3) * GIB;
-        holding.cacheLimit = (4 + random.nextInt(20)) * GIB;
+        holding.cacheLimit = (4 + random.nextInt(60)) * GIB;
         if (random.nextInt(4) > 0) {
           idle.add("executor" + index);
         }
