@@ -13,7 +13,7 @@ from rig.cluster_mode import ALLOCATOR, JAR, Application, build_image
 from rig.cost_jobs import SCALE_IN, finish, submit, tail
 
 TWO_EXECUTORS = {"executor.instances": 2, "dynamicAllocation.maxExecutors": 2, "scheduler.minRegisteredResourcesRatio": 0}
-SHORT_TIMEOUT = {"dynamicAllocation.executorIdleTimeout": "8s"}
+SHORT_TIMEOUT = {"dynamicAllocation.executorIdleTimeout": "15s"}
 
 
 def setUpModule():
@@ -36,10 +36,10 @@ class CostCase(Case):
 
 class Short(CostCase):
     def test_a_slow_reader_follows_encrypted_blocks(self):
-        settings = {key: "true" for key in ("authenticate", "network.crypto.enabled", "io.encryption.enabled")}
+        settings = dict.fromkeys(("authenticate", "network.crypto.enabled", "io.encryption.enabled"), "true")
         # Spark broadcasts the locations, as it does for a large shuffle.
         settings |= {"shuffle.mapOutput.minSizeForBroadcast": 1}
-        plan = tail(60, reads_slowly=True)
+        plan = tail(80, reads_slowly=True)
         plan["stages"][0]["tasks"] = [2] * 16
         self.assert_one_left_early(self.run_job("encrypted", plan, SHORT_TIMEOUT | settings))
 
@@ -59,7 +59,7 @@ class Long(CostCase):
             "objects": ({"bytes": 1 << 20, "objects": True}, "stays while it holds a block that can't move(?s:.*)removed 0 executors"),
         }
         for name, (blocks, expected) in cases.items():
-            plan = {"cached": blocks | {"load_seconds": 3, "steps": 1, "step_seconds": 0, "pause": 30}}
+            plan = {"cached": blocks | {"load_seconds": 3, "steps": 1, "step_seconds": 0, "pause": 40}}
             self.assertRegex(self.run_job(f"cached-{name}", plan, SHORT_TIMEOUT).log, expected)
 
     def test_without_the_setting_the_summary_shows_what_it_would_save(self):

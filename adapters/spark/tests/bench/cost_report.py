@@ -46,8 +46,10 @@ def change(value: float, base: float) -> str:
 
 
 def print_table(jobs: dict[str, dict[str, dict[str, float]]]) -> None:
-    print("| job | Spark's defaults: cost | seconds | best tuned Spark: idle timeout | cost | duration | fetch failures, repeated tasks ", end="")
-    print("| Evenkeel: cost | node-seconds | duration | fetch failures, repeated tasks | MiB moved |\n| --- " + "| ---: " * 11 + "|")
+    failures = "fetch failures, repeated tasks"
+    titles = ["job", "Spark's defaults: cost", "seconds", "best tuned Spark: idle timeout", "cost", "duration", failures]
+    titles += ["Evenkeel: cost", "node-seconds", "duration", failures, "MiB moved"]
+    print("|", " | ".join(titles), "|\n| --- " + "| ---: " * (len(titles) - 1) + "|")
     costs = []
     for job, variants in jobs.items():
         default, ours = variants["default"], variants["evenkeel"]

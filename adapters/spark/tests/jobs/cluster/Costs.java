@@ -72,7 +72,9 @@ public final class Costs extends SparkListener {
     }
   }
 
-  /** Keeps tasks running meanwhile, because dynamic allocation would remove an idle executor. */
+  /**
+   * Keeps tasks running during the wait, because dynamic allocation would remove an idle executor.
+   */
   private static void awaitExecutors(JavaSparkContext sc, int count) throws InterruptedException {
     sc.setLocalProperty("spark.job.interruptOnCancel", "true");
     JavaFutureAction<Void> filler =

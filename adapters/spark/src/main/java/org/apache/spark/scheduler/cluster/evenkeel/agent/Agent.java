@@ -79,7 +79,9 @@ final class Agent implements ReroutingClient.BlockFinder {
     }
   }
 
-  /** Returns false, and tells the driver why, if this build of Spark doesn't allow it. */
+  /**
+   * Returns false, and reports the reason to the driver, if this build of Spark doesn't allow it.
+   */
   private boolean install() {
     String problem;
     try {

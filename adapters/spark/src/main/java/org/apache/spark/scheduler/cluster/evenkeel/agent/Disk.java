@@ -19,7 +19,7 @@ public final class Disk {
    */
   private static final double MIN_SHARE = 0.01;
 
-  /** The same for all containers of a node. */
+  /** All containers of a node have the same boot id. */
   private static final String NODE = readBootId();
 
   /** Executors with the same id may share a file system. */

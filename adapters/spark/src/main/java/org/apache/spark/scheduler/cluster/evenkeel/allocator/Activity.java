@@ -27,7 +27,7 @@ import org.apache.spark.scheduler.cluster.evenkeel.common.Timer;
 final class Activity extends SparkListener {
   private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(200);
 
-  /** The same as the core's lowest idle timeout. */
+  /** This is also the core's lowest idle timeout. */
   private static final long MIN_STARTUP_MS = 5000;
 
   /** How long after a micro-batch the application counts as a stream. */

@@ -11,8 +11,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.apache.spark.ExceptionFailure;
 import org.apache.spark.ExecutorLostFailure;
 import org.apache.spark.TaskFailedReason;
@@ -81,14 +79,12 @@ final class Decommissioner implements TaskResults.Handler {
   private final Blocks blocks;
   private final Agents agents;
   private final AbortableTasks abortable;
-  private final OutputSizes outputSizes;
+  private final Recipients room;
   private final Duration gracePeriod;
   private final boolean hooksSignal;
   private final AdmittedPods admitted;
   /** Whether the application would migrate blocks under Spark's allocator too. */
   private final boolean migratesOnItsOwn;
-  /** The executors that had no room for blocks, and are excluded as peers until no executor is leaving. */
-  private final Set<String> formerPeers = ConcurrentHashMap.newKeySet();
   private final Map<String, Leaving> leaving = new HashMap<>();
   /** The executors that are about to leave, and that must not lose a block. */
   private final Set<String> optional = ConcurrentHashMap.newKeySet();
@@ -114,11 +110,10 @@ final class Decommissioner implements TaskResults.Handler {
     this.timer = manager.newTimer();
     this.blocks = new Blocks(scheduler.sc());
     this.abortable = new AbortableTasks(scheduler);
-    this.outputSizes = new OutputSizes(blocks::outputIds);
-    scheduler.sc().addSparkListener(outputSizes);
     this.gracePeriod = new Policies(scheduler.sc().conf()).decommissionGracePeriod;
     this.hooksSignal = new Policies(scheduler.sc().conf()).decommissionsOnSignal;
     this.agents = new Agents(scheduler);
+    this.room = new Recipients(scheduler.sc(), agents, backend::getExecutorResourceProfileId, this::diskLimit);
     if (new Policies(scheduler.sc().conf()).reroutes) {
       agents.start(timer, executors::isLost);
     }
@@ -163,14 +158,7 @@ final class Decommissioner implements TaskResults.Handler {
 
   /** Returns what each executor holds, and its room for more. Any thread may call this. */
   Holdings holdings() {
-    Map<String, Holdings.Holding> holdings = blocks.holdings(outputSizes);
-    holdings.forEach((id, holding) -> {
-      holding.profile = backend.getExecutorResourceProfileId(id);
-      holding.diskLimit = diskLimit(id);
-      holding.disk = agents.diskOf(id);
-      holding.isExcluded = formerPeers.contains(id);
-    });
-    return new Holdings(holdings, scheduler.sc().conf().getInt("spark.storage.decommission.shuffleBlocks.maxThreads", 8));
+    return room.holdings();
   }
 
   /**
@@ -203,7 +191,7 @@ final class Decommissioner implements TaskResults.Handler {
     optional.removeIf(executors::isLost);
     idle.removeIf(executors::isLost);
     disrupted.removeIf(executors::isLost);
-    formerPeers.removeIf(executors::isLost);
+    room.forget(executors::isLost);
     for (Leaving executor : List.copyOf(leaving.values())) {
       // A disrupted executor may not have registered yet.
       if (!executors.isRegistered(executor.id) && (executor.state != null || executors.isLost(executor.id))) {
@@ -215,23 +203,14 @@ final class Decommissioner implements TaskResults.Handler {
     }
     if (!leaving.isEmpty()) {
       advanceAll();
-    } else if (!formerPeers.isEmpty()) {
-      readmitPeers();
+    } else {
+      room.readmit();
     }
     for (Groups.Group group : groups.active()) {
       long needed = leaving.values().stream().filter(executor -> backend.getExecutorResourceProfileId(executor.id) == group.profile.id())
           .filter(executor -> executor.state != null && executor.departure.needsPeer(executor.state)).count();
       targets.setFloor(group.profile, TargetFloors.Purpose.PEERS, (int) needed);
     }
-  }
-
-  private void readmitPeers() {
-    try {
-      PeerList.readmit(scheduler.sc(), formerPeers);
-    } catch (ReflectiveOperationException e) {
-      LOG.warn("The executors {} receive no more blocks or replicas, because this build of Spark differs from Apache's", formerPeers, e);
-    }
-    formerPeers.clear();
   }
 
   private void advanceAll() {
@@ -289,10 +268,7 @@ final class Decommissioner implements TaskResults.Handler {
       }
       Departure.Step step = executor.departure.next(Timer.nowMs(), state);
       if (step == Departure.Step.MIGRATE) {
-        peers.stream().filter(id -> !recipients.contains(id) && formerPeers.add(id)).forEach(id -> {
-          LOG.info("Executor {} receives no blocks, because it has too little room for them", id);
-          blocks.excludeAsPeer(id);
-        });
+        room.restrict(peers, recipients);
       }
       if (step == Departure.Step.STOP) {
         // The quota that this executor frees may give the others a peer.
@@ -312,31 +288,14 @@ final class Decommissioner implements TaskResults.Handler {
 
   /** Returns the peers that have room for the blocks that are still to move. */
   private Set<String> recipients(Set<String> peers) {
-    Set<String> candidates = new HashSet<>(peers);
-    candidates.removeAll(formerPeers);
-    if (leaving.values().stream().allMatch(executor -> executor.departure.isMigrating())) {
-      return candidates;
-    }
+    boolean haveAllStarted = leaving.values().stream().allMatch(executor -> executor.departure.isMigrating());
     // Spark would try every peer, and so would save blocks that a cautious estimate of the room gives up.
-    if (migratesOnItsOwn && leaving.values().stream().noneMatch(executor -> executor.departure.isOptional())) {
-      return candidates;
-    }
-    Map<String, PeerRoom.Storage> caches = blocks.caches();
-    candidates = withRoom(candidates, id -> caches.getOrDefault(id, new PeerRoom.Storage(0, PeerRoom.UNLIMITED)));
-    if (candidates.stream().allMatch(id -> diskLimit(id) == PeerRoom.UNLIMITED)) {
-      return candidates;
-    }
-    Map<String, Long> used = blocks.storedBytes(outputSizes);
-    return withRoom(candidates, id -> new PeerRoom.Storage(used.getOrDefault(id, 0L), diskLimit(id)));
+    boolean triesAll = migratesOnItsOwn && leaving.values().stream().noneMatch(executor -> executor.departure.isOptional());
+    return haveAllStarted || triesAll ? room.admitted(peers) : room.withRoom(leaving.keySet(), peers);
   }
 
   private long diskLimit(String id) {
     return PeerRoom.limitOf(podSpec(id), admitted.storageLimit(backend.getExecutorResourceProfileId(id)));
-  }
-
-  private Set<String> withRoom(Set<String> peers, Function<String, PeerRoom.Storage> storage) {
-    return PeerRoom.recipients(leaving.keySet().stream().map(storage).collect(Collectors.toList()),
-        peers.stream().collect(Collectors.toMap(id -> id, storage)));
   }
 
   private static void record(Leaving executor, List<Blocks.MapOutput> outputs, int cachedBlocks, ShuffleReaders tasks) {

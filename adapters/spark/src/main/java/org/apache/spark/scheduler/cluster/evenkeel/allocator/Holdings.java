@@ -31,7 +31,7 @@ final class Holdings {
    */
   private static final double MAX_FILL = 0.25;
 
-  /** What one executor holds, in bytes. */
+  /** The data and the limits of one executor, in bytes. */
   static final class Holding {
     int profile = Groups.DEFAULT_PROFILE;
 

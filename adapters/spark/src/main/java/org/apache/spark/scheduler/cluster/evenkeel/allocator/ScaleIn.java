@@ -264,7 +264,7 @@ final class ScaleIn {
         try {
           method.invoke(allocation.get().executorMonitor(), Scala.listOf(id));
         } catch (ReflectiveOperationException | IllegalArgumentException e) {
-          LOG.debug("Failed to tell dynamic allocation that executor {} leaves", id, e);
+          LOG.debug("Failed to notify dynamic allocation that executor {} leaves", id, e);
         }
       }
     }

@@ -89,7 +89,7 @@ final class HoldingsTest {
   }
 
   @Test
-  void aPeerThatSparkSendsNoBlocksIsNoRecipient() {
+  void anExcludedPeerReceivesNothing() {
     add("idle", 1);
     add("excluded", 0).isExcluded = true;
     assertEquals(List.of(), removable("idle"));

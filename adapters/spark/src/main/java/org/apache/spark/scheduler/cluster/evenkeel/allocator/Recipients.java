@@ -1,0 +1,131 @@
+package org.apache.spark.scheduler.cluster.evenkeel.allocator;
+
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import org.apache.spark.SparkContext;
+import org.apache.spark.scheduler.cluster.evenkeel.agent.Agents;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
+import org.slf4j.Logger;
+
+/**
+ * Measures the room on each executor for {@link PeerRoom} and {@link Holdings}, and keeps
+ * migrations away from those without any.
+ */
+final class Recipients {
+  private static final Logger LOG = Loggers.of(Decommissioner.class);
+
+  private final SparkContext sc;
+  private final Blocks blocks;
+  private final Agents agents;
+  private final OutputSizes outputSizes;
+  private final ToIntFunction<String> profile;
+  private final ToLongFunction<String> diskLimit;
+
+  /**
+   * The executors that had no room for blocks, and are excluded as peers until no executor is
+   * leaving.
+   */
+  private final Set<String> excluded = ConcurrentHashMap.newKeySet();
+
+  Recipients(
+      SparkContext sc,
+      Agents agents,
+      ToIntFunction<String> profile,
+      ToLongFunction<String> diskLimit) {
+    this.sc = sc;
+    this.blocks = new Blocks(sc);
+    this.agents = agents;
+    this.outputSizes = new OutputSizes(blocks::outputIds);
+    this.profile = profile;
+    this.diskLimit = diskLimit;
+    sc.addSparkListener(outputSizes);
+  }
+
+  /** Returns what each executor holds, and its room for more. Any thread may call this. */
+  Holdings holdings() {
+    Map<String, Holdings.Holding> holdings = blocks.holdings(outputSizes);
+    holdings.forEach(
+        (id, holding) -> {
+          holding.profile = profile.applyAsInt(id);
+          holding.diskLimit = diskLimit.applyAsLong(id);
+          holding.disk = agents.diskOf(id);
+          holding.isExcluded = excluded.contains(id);
+        });
+    return new Holdings(
+        holdings, sc.conf().getInt("spark.storage.decommission.shuffleBlocks.maxThreads", 8));
+  }
+
+  /** Returns the peers that are not excluded. */
+  Set<String> admitted(Set<String> peers) {
+    Set<String> admitted = new HashSet<>(peers);
+    admitted.removeAll(excluded);
+    return admitted;
+  }
+
+  /**
+   * Returns the peers that have room for blocks which would otherwise be lost with the {@code
+   * leaving} executors.
+   */
+  Set<String> withRoom(Set<String> leaving, Set<String> peers) {
+    Map<String, PeerRoom.Storage> caches = blocks.caches();
+    Set<String> candidates =
+        withRoom(
+            leaving,
+            admitted(peers),
+            id -> caches.getOrDefault(id, new PeerRoom.Storage(0, PeerRoom.UNLIMITED)));
+    if (candidates.stream().allMatch(id -> diskLimit.applyAsLong(id) == PeerRoom.UNLIMITED)) {
+      return candidates;
+    }
+    Map<String, Long> used = blocks.storedBytes(outputSizes);
+    return withRoom(
+        leaving,
+        candidates,
+        id -> new PeerRoom.Storage(used.getOrDefault(id, 0L), diskLimit.applyAsLong(id)));
+  }
+
+  private static Set<String> withRoom(
+      Set<String> leaving, Set<String> peers, Function<String, PeerRoom.Storage> storage) {
+    return PeerRoom.recipients(
+        leaving.stream().map(storage).collect(Collectors.toList()),
+        peers.stream().collect(Collectors.toMap(id -> id, storage)));
+  }
+
+  /** Makes Spark send no blocks to the {@code peers} that are not among the {@code recipients}. */
+  void restrict(Set<String> peers, Set<String> recipients) {
+    for (String id : peers) {
+      if (!recipients.contains(id) && excluded.add(id)) {
+        LOG.info(
+            "Executor {} receives no blocks, because it has too little room for them or another resource profile",
+            id);
+        blocks.excludeAsPeer(id);
+      }
+    }
+  }
+
+  void forget(Predicate<String> hasEnded) {
+    excluded.removeIf(hasEnded);
+  }
+
+  /** Undoes {@link #restrict}. Call this only while no executor is leaving. */
+  void readmit() {
+    if (excluded.isEmpty()) {
+      return;
+    }
+    try {
+      PeerList.readmit(sc, excluded);
+    } catch (ReflectiveOperationException e) {
+      LOG.warn(
+          "The executors {} receive no more blocks or replicas, because this build of Spark differs from Apache's",
+          excluded,
+          e);
+    }
+    excluded.clear();
+  }
+}
