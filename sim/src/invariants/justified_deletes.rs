@@ -241,7 +241,12 @@ fn check_not_last_peer(
         ground_truth.config.group(&record.group).consolidate && !record.is_leaving()
     });
     let mut others = model.executors.iter().filter(|(id, _)| **id != executor);
-    let has_peer = others.any(|(_, other)| other.registered && other.may_stay());
+    let has_peer = others.any(|(_, other)| {
+        // A rollout is planned after the scale-down, and may then take the peer in the same plan.
+        let is_rolled_now =
+            other.draining == Some(ground_truth.now) && other.drain_rule == Some(Why::Roll);
+        other.registered && (other.may_stay() || is_rolled_now)
+    });
     if rule == Why::Shrink2 && is_consolidated && !has_peer {
         return violated(format!(
             "executor {executor} was drained for being idle, although it was the last one"
