@@ -44,8 +44,8 @@ def tuned(idle_seconds: int) -> Object:
 
 
 VARIANTS: dict[str, Object] = {"default": {}, **{f"tuned-{seconds}s": tuned(seconds) for seconds in (5, 15, 60)}, "evenkeel": SCALE_IN}
-# Applications start at least this far apart, so that their JVMs don't compete for the CPU.
-START_INTERVAL = 35
+# Applications start at least this far apart, so that their JVMs don't compete for two cores.
+START_INTERVAL = 80
 
 
 def main() -> None:

@@ -12,9 +12,10 @@ With `executors`, the job first waits until that many have registered.
 """
 
 import json
+import time
 from dataclasses import dataclass
 
-from rig.cluster_mode import KUBEFLOW_RULES, WITH_EVENKEEL, Application, Object, write_template
+from rig.cluster_mode import KUBEFLOW_RULES, TIMEOUT, WITH_EVENKEEL, Application, Object, write_template
 from rig.pod_times import PodWatch
 
 EXECUTOR_CORES = 2
@@ -66,6 +67,8 @@ def submit(app: Application, plan: Object, settings: Object, startup_seconds: in
 
 def finish(app: Application, watch: PodWatch) -> Outcome:
     """Waits for the job, and fails unless its result is correct."""
+    # Frequent polls by several applications would load the machine.
+    app.wait_until("the driver has exited", lambda: app.final_phase() or time.sleep(5), 6 * TIMEOUT)
     phase, log = app.wait_for_exit()
     assert phase == "Succeeded", f"the driver of {app.name} has failed"
     (result,) = [json.loads(line.partition(" ")[2]) for line in log.splitlines() if line.startswith("result: ")]
