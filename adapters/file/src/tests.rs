@@ -530,7 +530,7 @@ group image: i, max_pending: 0
 group image: i, busy_timeout: 5s
     fleet.yaml:3:35: groups.small.busy_timeout: has no effect without self_reporting: true
 group image: i, consolidate: true
-    fleet.yaml:3:35: groups.small.consolidate: has no effect without scale_down: idle
+    fleet.yaml:3:34: groups.small.consolidate: has no effect without scale_down: idle
 group image: i, idle_timeout: 5s
     fleet.yaml:3:35: groups.small.idle_timeout: has no effect without scale_down: idle
 config start_timeout: 1m
