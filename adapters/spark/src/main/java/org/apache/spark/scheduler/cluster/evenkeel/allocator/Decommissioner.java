@@ -95,6 +95,8 @@ final class Decommissioner implements TaskResults.Handler {
   private final Set<String> disrupted = ConcurrentHashMap.newKeySet();
   /** The executors that stay only because their blocks don't move. */
   private final Set<String> stalled = ConcurrentHashMap.newKeySet();
+  /** The executors whose departure is complete, until they have exited. */
+  private final Set<String> stopping = ConcurrentHashMap.newKeySet();
   /** The totals for the summary. Only the timer's thread writes them. */
   private volatile long completed;
   private volatile long interrupted;
@@ -121,6 +123,7 @@ final class Decommissioner implements TaskResults.Handler {
     if (new Policies(scheduler.sc().conf()).reroutes) {
       agents.start(timer, executors::isLost);
     }
+    LastHeartbeats.install(scheduler.sc(), stopping::contains);
     LocationBroadcasts.install(scheduler.sc(), timer);
     DecommissionSetup.configureExecutors(scheduler.sc(), manager.requests);
     timer.every(POLL_INTERVAL, this::poll);
@@ -207,6 +210,7 @@ final class Decommissioner implements TaskResults.Handler {
     idle.removeIf(executors::isLost);
     disrupted.removeIf(executors::isLost);
     stalled.removeIf(executors::isLost);
+    stopping.removeIf(executors::isLost);
     room.forget(executors::isLost);
     for (Leaving executor : List.copyOf(leaving.values())) {
       // A disrupted executor may not have registered yet.
@@ -369,6 +373,7 @@ final class Decommissioner implements TaskResults.Handler {
         break;
       case STOP:
         executor.isStopped = true;
+        stopping.add(executor.id);
         report(executor);
         if (!disrupted.contains(executor.id)) {
           executors.dismiss(executor.id);
