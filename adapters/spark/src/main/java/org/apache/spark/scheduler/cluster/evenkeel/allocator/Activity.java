@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
@@ -122,9 +123,9 @@ final class Activity extends SparkListener {
     bill.setAwaited(executors);
   }
 
-  void onReleased(String executor, long keptUntilMs) {
+  void onReleased(String executor, long timeoutAtMs, BooleanSupplier hasData) {
     budget.onRemoved();
-    bill.onReleased(executor, keptUntilMs);
+    bill.onReleased(executor, timeoutAtMs, hasData);
   }
 
   /** Returns the lines for the {@link Summary}. */

@@ -7,14 +7,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 
 /**
  * Adds up how long the executors' cores were idle, and estimates what scale-in saves. This class
  * does no I/O.
  */
 final class Bill {
-  static final long FOREVER = Long.MAX_VALUE;
-
   private static final class Executor {
     final int cores;
     double busyCores;
@@ -27,8 +26,13 @@ final class Bill {
     /** Whether scale-in is removing the executor. */
     boolean isReleased;
 
-    /** Until when Spark would have kept the released executor. */
-    long keptUntilMs;
+    /** Spark would have kept the released executor until this time, and while its data exists. */
+    long timeoutAtMs;
+
+    BooleanSupplier hasData;
+
+    /** How much of its replacement's startup has been subtracted from the saving. */
+    long chargedMs;
 
     Executor(int cores, long nowMs) {
       this.cores = cores;
@@ -77,18 +81,26 @@ final class Bill {
   synchronized void onAdded(String id, int cores, long nowMs) {
     executors.put(id, new Executor(cores, nowMs));
     if (!absent.isEmpty()) {
-      saved -= absent.pop().cores * startupMs / 1000.0;
+      chargeStartup(absent.pop(), startupMs);
     }
   }
 
-  synchronized void onReleased(String id, long keptUntilMs) {
+  /** Subtracts this time from the saving, up to one startup for each replaced executor. */
+  private void chargeStartup(Executor replaced, long elapsedMs) {
+    long chargeMs = Math.min(elapsedMs, startupMs - replaced.chargedMs);
+    replaced.chargedMs += chargeMs;
+    saved -= replaced.cores * chargeMs / 1000.0;
+  }
+
+  synchronized void onReleased(String id, long timeoutAtMs, BooleanSupplier hasData) {
     Executor executor = executors.get(id);
     if (executor != null) {
       executor.isReleased = true;
-      executor.keptUntilMs = keptUntilMs;
+      executor.timeoutAtMs = timeoutAtMs;
+      executor.hasData = hasData;
       absent.push(executor);
       // A pod that Spark would remove too takes as long to end under Spark.
-      if (keptUntilMs == FOREVER) {
+      if (hasData.getAsBoolean()) {
         terminating.put(id, executor.cores);
       }
     }
@@ -154,7 +166,8 @@ final class Bill {
 
   /** Attributes the time since the last call to the current state. */
   synchronized void sample(long nowMs, long startupMs, long replacementMs) {
-    double seconds = Math.max(0, nowMs - sampledAtMs) / 1000.0;
+    long elapsedMs = Math.max(0, nowMs - sampledAtMs);
+    double seconds = elapsedMs / 1000.0;
     this.sampledAtMs = Math.max(sampledAtMs, nowMs);
     this.startupMs = startupMs;
     this.replacementMs = replacementMs;
@@ -172,7 +185,8 @@ final class Bill {
         staying--;
       }
     }
-    absent.removeIf(executor -> nowMs > executor.keptUntilMs);
+    absent.removeIf(executor -> nowMs > executor.timeoutAtMs && !executor.hasData.getAsBoolean());
+    absent.stream().limit(awaited).forEach(executor -> chargeStartup(executor, elapsedMs));
     saved += seconds * absent.stream().skip(awaited).mapToLong(executor -> executor.cores).sum();
     saved -= seconds * terminating.values().stream().mapToLong(cores -> cores).sum();
   }

@@ -368,8 +368,8 @@ final class ScaleIn {
       LOG.info("Removing executor {}, because it is idle", id);
       long timeoutAtMs =
           Timer.nowMs() - activity.idleMs(id) + 1000 * sparkIdleSeconds(scheduler.sc().conf());
-      activity.onReleased(id, holding.bytes() > 0 ? Bill.FOREVER : timeoutAtMs);
       scaleOut.onReleased(new Vacancies.Vacancy(id, timeoutAtMs, holding));
+      activity.onReleased(id, timeoutAtMs, scaleOut.usageCheck(holding));
       markDecommissioned(id);
     }
   }

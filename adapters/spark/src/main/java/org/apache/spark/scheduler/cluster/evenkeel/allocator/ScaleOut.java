@@ -3,6 +3,7 @@ package org.apache.spark.scheduler.cluster.evenkeel.allocator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.apache.spark.MapOutputTrackerMaster;
 import org.apache.spark.SparkContext;
 import org.apache.spark.resource.ResourceProfile;
@@ -195,6 +196,14 @@ final class ScaleOut extends SparkListener {
               .sum();
       return (unfinished + slots - 1) / slots;
     }
+  }
+
+  /** Returns a check of whether any of the data still exists. Any thread may call that check. */
+  synchronized BooleanSupplier usageCheck(Holdings.Holding holding) {
+    Holdings.Holding copy = new Holdings.Holding();
+    copy.shuffles.addAll(holding.shuffles);
+    copy.rdds.addAll(holding.rdds);
+    return () -> isStillUsed(copy);
   }
 
   private boolean isStillUsed(Holdings.Holding holding) {

@@ -75,8 +75,8 @@ final class BillTest {
   void onlyExecutorsThatSparkWouldHaveKeptCountAsSaved() {
     start(true, 0);
     advance(10);
-    bill.onReleased("2", Bill.FOREVER);
-    bill.onReleased("3", nowMs);
+    bill.onReleased("2", nowMs, () -> true);
+    bill.onReleased("3", nowMs, () -> false);
     end("2");
     end("3");
     advance(60);
@@ -88,7 +88,7 @@ final class BillTest {
   @Test
   void anExecutorThatHasNotLeftIsNotCounted() {
     start(true, 0);
-    bill.onReleased("2", Bill.FOREVER);
+    bill.onReleased("2", nowMs, () -> true);
     advance(10);
     assertEquals(
         "scale-in: removed 0 executors, and saved about 0 core-seconds (0%)", bill.lines().get(1));
@@ -98,7 +98,7 @@ final class BillTest {
   void aRemovalThatCameTooEarlyIsShownAsACost() {
     start(true, 0);
     advance(10);
-    bill.onReleased("2", Bill.FOREVER);
+    bill.onReleased("2", nowMs, () -> true);
     end("2");
     advance(4);
     bill.onAdded("4", 2, nowMs);
@@ -110,7 +110,7 @@ final class BillTest {
   @Test
   void anExecutorSavesNothingWhileTasksWaitForIt() {
     start(true, 0);
-    bill.onReleased("2", Bill.FOREVER);
+    bill.onReleased("2", nowMs, () -> true);
     end("2");
     bill.setAwaited(1);
     advance(100);
@@ -121,9 +121,32 @@ final class BillTest {
   }
 
   @Test
+  void aReplacementCostsWhileItIsStillStarting() {
+    start(true, 0);
+    bill.onReleased("2", nowMs, () -> true);
+    end("2");
+    bill.setAwaited(1);
+    advance(4);
+    assertEquals(
+        "scale-in: removed 1 executor, and cost about 8 core-seconds for new starts",
+        bill.lines().get(1));
+  }
+
+  @Test
+  void theSavingEndsWhenTheDataIsCleanedUp() {
+    start(true, 0);
+    bill.onReleased("2", 20_000, () -> nowMs <= 50_000);
+    end("2");
+    advance(100);
+    assertEquals(
+        "scale-in: removed 1 executor, and saved about 100 core-seconds (20%)",
+        bill.lines().get(1));
+  }
+
+  @Test
   void aPodCostsUntilItsSidecarHasEnded() {
     start(true, 0);
-    bill.onReleased("2", Bill.FOREVER);
+    bill.onReleased("2", nowMs, () -> true);
     assertTrue(bill.onRemoved("2"));
     advance(25);
     assertEquals(
@@ -140,7 +163,7 @@ final class BillTest {
   @Test
   void aReplacementThatPrecedesTheExitEndsTheSaving() {
     start(true, 0);
-    bill.onReleased("2", Bill.FOREVER);
+    bill.onReleased("2", nowMs, () -> true);
     advance(100);
     bill.onAdded("4", 2, nowMs);
     advance(10);
@@ -154,14 +177,14 @@ final class BillTest {
   @Test
   void anExecutorWithoutDataCountsUntilSparksIdleTimeout() {
     start(true, 0);
-    bill.onReleased("2", nowMs + 45_000);
+    bill.onReleased("2", nowMs + 45_000, () -> false);
     end("2");
     advance(4);
     bill.onAdded("4", 2, nowMs);
     assertEquals(
         "scale-in: removed 1 executor, and cost about 12 core-seconds for new starts",
         bill.lines().get(1));
-    bill.onReleased("3", nowMs + 45_000);
+    bill.onReleased("3", nowMs + 45_000, () -> false);
     end("3");
     advance(100);
     bill.onAdded("5", 2, nowMs);
