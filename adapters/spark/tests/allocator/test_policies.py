@@ -297,12 +297,13 @@ class Applications(skips.TestCase):
             self.assertEqual(metric("executors.target"), 2)
         app.finish(app.occupy(job, 2, "the freed quota"))
         self.assertEqual(self.log().count("exceeded quota"), 1, self.log())
-        self.assertIn("Going to request 1 executors", self.log())
+        requests = self.log().count("Going to request 1 executors")
 
         with app.namespace.denial("webhook"):
             app.kubelet.lose("1", FULL_DISK)
             wait_until(lambda: metric("losses.create_rejected") >= 3, "three pods were rejected")
         self.assertEqual(metric("losses.evicted"), 1)
+        self.assertGreater(self.log().count("Going to request 1 executors"), requests, "a replacement is a request too")
         self.assertEqual(self.log().count("the image is not signed"), 1, self.log())
         self.assertNotIn("last output", self.log())
 

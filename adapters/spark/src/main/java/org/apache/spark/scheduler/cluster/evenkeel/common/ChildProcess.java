@@ -27,10 +27,13 @@ import org.slf4j.Logger;
 final class ChildProcess {
   private static final Logger LOG = Loggers.of(Fleet.class);
   private static final int STDERR_LINES = 20;
+  private static final String GROUP_FIELD = "\"group\":\"";
 
   private final Process process;
   private final String token;
   private final Consumer<JsonNode> onDiagnostic;
+  /** Gets the group's name for each request for a new executor. */
+  private final Consumer<String> onCreate;
   private final Thread stdoutReader;
   private final Thread stderrReader;
   private final Deque<String> stderrTail = new ArrayDeque<>();
@@ -39,7 +42,9 @@ final class ChildProcess {
   private volatile String url;
   private volatile String shutdownReason;
 
-  ChildProcess(List<String> command, Map<String, String> environment, String token, Consumer<JsonNode> onDiagnostic) throws IOException {
+  ChildProcess(List<String> command, Map<String, String> environment, String token, Consumer<JsonNode> onDiagnostic,
+      Consumer<String> onCreate) throws IOException {
+    this.onCreate = onCreate;
     this.token = token;
     this.onDiagnostic = onDiagnostic;
     ProcessBuilder builder = new ProcessBuilder(command);
@@ -86,6 +91,11 @@ final class ChildProcess {
 
   private void onLine(String line) throws IOException {
     // There are several lines per executor. Parsing them all would slow down a large scale-up in a cold JVM.
+    if (line.startsWith("{\"type\":\"action\"") && line.contains("\"action\":\"create\"")) {
+      int name = line.indexOf(GROUP_FIELD) + GROUP_FIELD.length();
+      onCreate.accept(line.substring(name, line.indexOf('"', name)));
+      return;
+    }
     if (!line.contains("\"start\"") && !line.contains("\"stopping\"") && !line.contains("\"trouble\"")) {
       return;
     }

@@ -108,10 +108,6 @@ public final class ExecutorTracker {
     return (int) Math.min(missing, Integer.MAX_VALUE);
   }
 
-  int countRegistered(int profile) {
-    return (int) registered.values().stream().filter(id -> id == profile).count();
-  }
-
   /** Returns why the executor was lost, or null. */
   public String lossDescription(String id) {
     return lost.reason(id);

@@ -137,7 +137,7 @@ public final class Fleet {
     environment.put("EVENKEEL_SUPERVISED", "1"); // SIGTERM ends only the process, not its executors.
     // After a restart, no other allocator could take over.
     environment.put("EVENKEEL_CHECK_PERMISSIONS", child == null && provider.checksPermissions() ? "1" : "0");
-    child = new ChildProcess(command, environment, token, this::onDiagnostic);
+    child = new ChildProcess(command, environment, token, this::onDiagnostic, manager.creations::onCreate);
   }
 
   private void supervise() throws InterruptedException {

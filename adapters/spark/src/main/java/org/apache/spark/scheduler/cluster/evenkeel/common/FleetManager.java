@@ -46,6 +46,7 @@ public final class FleetManager {
   public final Timer timer = new Timer();
   public final Requests requests;
   public final Fleet fleet;
+  final CreationLog creations = new CreationLog(groups, timer);
   private final SparkConf conf;
   private final String name;
   private final ExecutorProvider provider;
@@ -165,10 +166,7 @@ public final class FleetManager {
   }
 
   private synchronized void recordTarget(Group group, int target) {
-    int present = Math.max(group.target, executors == null ? 0 : executors.countRegistered(group.profile.id()));
-    if (target > present) {
-      LOG.info("Going to request {} executors for ResourceProfile Id: {}, target: {}", target - present, group.profile.id(), target);
-    } else if (target > group.target) {
+    if (target > group.target) {
       LOG.info("Raising the target of ResourceProfile Id: {} to {}", group.profile.id(), target);
     } else if (target < group.target) {
       LOG.info("Lowering the target of ResourceProfile Id: {} to {}", group.profile.id(), target);
