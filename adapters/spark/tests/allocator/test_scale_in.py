@@ -62,7 +62,7 @@ class Long(CostCase):
         self.assertRegex(self.run_job(f"cached-{name}", plan, SHORT_TIMEOUT).log, expected)
 
     def test_cached_blocks_move_during_a_long_pause(self):
-        self.pause_with_cache("fitting", {"bytes": 1 << 20}, "summary: scale-in: removed 1 executor")
+        self.pause_with_cache("fitting", {"bytes": 1 << 20}, "cache size in the UI: 8 MiB(?s:.*)scale-in: removed 1 executor")
 
     def test_cached_blocks_that_do_not_fit_stay(self):
         self.pause_with_cache("large", {"bytes": 6 << 20}, "stays while no other executor can take its data(?s:.*)removed 0 executors")

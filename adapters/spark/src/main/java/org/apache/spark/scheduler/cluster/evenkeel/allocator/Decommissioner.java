@@ -124,6 +124,7 @@ final class Decommissioner implements TaskResults.Handler {
       agents.start(timer, executors::isLost);
     }
     LastHeartbeats.install(scheduler.sc(), stopping::contains);
+    StorageTotals.install(scheduler.sc());
     LocationBroadcasts.install(scheduler.sc(), timer);
     DecommissionSetup.configureExecutors(scheduler.sc(), manager.requests);
     timer.every(POLL_INTERVAL, this::poll);
