@@ -168,6 +168,7 @@ final class ScaleIn {
       return Map.of();
     }
     Holdings holdings = decommissioner.holdings();
+    exclude(idle, id -> holdings.of(id).hasCheckpoint, "it holds a localCheckpoint");
     exclude(idle, id -> holdings.of(id).isPinned, "it holds a block that can't move");
     long cacheSeconds = conf.getTimeAsSeconds(CACHE_TIMEOUT, "0s");
     long shuffleMs = conf.getTimeAsMs(SHUFFLE_TIMEOUT, "0s");
