@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 
 /**
  * Takes back the grace period and the preStop hook of {@link DecommissionSetup} as far as the
- * cluster's policies require. After a pod has been rejected, dry runs show whether they are the
- * cause.
+ * cluster's policies require. Dry runs show whether the cluster accepts them, at the start and
+ * after a pod has been rejected.
  */
 final class HookAdmission {
   private static final Logger LOG = Loggers.of(HookAdmission.class);
@@ -46,6 +46,21 @@ final class HookAdmission {
     this.timer = manager.newTimer();
   }
 
+  /** Starts a dry run while Spark initializes. The first pods don't wait for its result. */
+  void start() {
+    timer.after(
+        Duration.ZERO,
+        () -> {
+          try {
+            if (!acceptsHook(new Policies(conf).decommissionGracePeriod.toSeconds())) {
+              scheduleCheck();
+            }
+          } catch (KubernetesClientException e) {
+            LOG.debug("A dry run has not shown whether the cluster accepts the executor's pod", e);
+          }
+        });
+  }
+
   /**
    * Returns whether the hook or the grace period may have caused this loss, which then counts as no
    * failure.
@@ -54,6 +69,11 @@ final class HookAdmission {
     if (!loss.isRejection) {
       return false;
     }
+    scheduleCheck();
+    return Timer.nowMs() < excusedUntilMs;
+  }
+
+  private synchronized void scheduleCheck() {
     if (!isChecking && pods.addsHook() && Timer.nowMs() >= nextCheckMs) {
       // Only the first check excuses failures. Otherwise, rare rejections for another cause would
       // never count.
@@ -61,7 +81,6 @@ final class HookAdmission {
       isChecking = true;
       timer.after(Duration.ZERO, this::check);
     }
-    return Timer.nowMs() < excusedUntilMs;
   }
 
   private void check() {

@@ -226,6 +226,9 @@ public final class PodAllocator {
       }
       return true;
     });
+    if (hooks != null) {
+      hooks.start();
+    }
   }
 
   private PodResource pod(String executor) {

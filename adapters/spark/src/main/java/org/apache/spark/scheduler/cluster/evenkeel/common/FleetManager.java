@@ -14,6 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiConsumer;
@@ -52,6 +53,8 @@ public final class FleetManager {
   private final ExecutorProvider provider;
   private final List<Timer> otherTimers = new CopyOnWriteArrayList<>();
   private final List<Consumer<JsonNode>> noticeListeners = new CopyOnWriteArrayList<>();
+  /** The groups whose definition predates a change of the settings. */
+  private final Set<Group> outdated = ConcurrentHashMap.newKeySet();
   /** The target that Evenkeel has last accepted for each group. Only tasks of {@link #requests} use this and the next two. */
   private final Map<Group, Integer> sentTargets = new HashMap<>();
   /** The groups whose definition is about to be built again. */
@@ -175,6 +178,8 @@ public final class FleetManager {
   }
 
   private void sendTarget(Group group) throws IOException, InterruptedException {
+    // A target that was queued before a change of the settings must not create the previous pods.
+    reloadIfOutdated(group);
     if (group.target == sentTargets.getOrDefault(group, 0)) {
       return;
     }
@@ -195,12 +200,19 @@ public final class FleetManager {
 
   /** Rebuilds the definition of every group, after a change of the Spark settings. */
   public void reloadGroups() {
+    outdated.addAll(groups.all());
     requests.submit(() -> {
-      for (Group group : groups.active()) {
-        putGroup(group);
+      for (Group group : groups.all()) {
+        reloadIfOutdated(group);
       }
       return true;
     });
+  }
+
+  private void reloadIfOutdated(Group group) throws InterruptedException {
+    if (outdated.remove(group) && group.spec != null) {
+      putGroup(group);
+    }
   }
 
   /** Builds the group's definition and sends it to Evenkeel. On failure, retries or aborts the jobs that need the profile. */
