@@ -152,7 +152,7 @@ final class Bill {
 
   synchronized long idleMs(String id, long nowMs) {
     Executor executor = executors.get(id);
-    return executor == null ? 0 : nowMs - executor.workedAtMs;
+    return executor == null || executor.tasks > 0 ? 0 : nowMs - executor.workedAtMs;
   }
 
   synchronized boolean hasWorkedSince(String id, long timeMs) {

@@ -144,6 +144,15 @@ final class BillTest {
   }
 
   @Test
+  void anExecutorIsIdleOnlyFromTheEndOfItsTask() {
+    start(true, 0);
+    bill.onTask("1", 1, 1, 0);
+    assertEquals(0, bill.idleMs("1", 6000));
+    bill.onTask("1", -1, 1, 6000);
+    assertEquals(1000, bill.idleMs("1", 7000));
+  }
+
+  @Test
   void aPodCostsUntilItsSidecarHasEnded() {
     start(true, 0);
     bill.onReleased("2", nowMs, () -> true);
