@@ -36,6 +36,7 @@ class CostCase(Case):
     def assert_one_left_early(self, outcome):
         self.assertLess(min(end for _, end in outcome.pods), outcome.seconds - 10, outcome.log)
         self.assertIn("summary: decommissioned: 1 of 1 executor without loss", outcome.log)
+        self.assertNotIn("both shuffle tracking", outcome.log)
         self.assertRegex(outcome.log, r"summary: scale-in: removed 1 executor, and saved about [1-9]")
 
 

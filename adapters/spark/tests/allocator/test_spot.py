@@ -147,7 +147,8 @@ class Decommissioning(Case):
             self.assert_succeeds(app, "the data was migrated", r"summary: migrated: [1-7] map outputs? and [1-7] cached block")
             # An executor that obeyed Spark's request would exit without waiting for its readers.
             output = "".join(log.read_text() for log in logs)
-            self.assertIn("decommission feature is disabled", output)
+            self.assertIn("Starting block manager decommissioning", output)
+            self.assertNotIn("decommission feature is disabled", output)
             self.assertNotIn("Will exit when finished decommissioning", output)
 
     def test_a_notice_that_is_too_short_is_reported_and_costs_no_attempt(self):

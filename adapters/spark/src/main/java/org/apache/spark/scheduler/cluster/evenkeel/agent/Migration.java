@@ -31,7 +31,7 @@ final class Migration {
 
   void dropHarmlessWarnings() {
     try {
-      new MigrationWarnings(
+      MigrationWarnings.ofExecutor(
               () ->
                   hasBlocks(
                       state ->

@@ -10,6 +10,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
+import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerApplicationEnd;
+import org.apache.spark.scheduler.cluster.evenkeel.agent.MigrationWarnings;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Requests;
@@ -116,6 +119,21 @@ final class DecommissionSetup {
       }
       return sc.conf().set(SPARK_SETTING, "false");
     });
+  }
+
+  /** Filters the driver's log until the application ends. */
+  static void dropHarmlessWarnings(SparkContext sc) {
+    try {
+      Runnable uninstall = MigrationWarnings.ofDriver(new Policies(sc.conf()).scalesIn).install();
+      sc.addSparkListener(new SparkListener() {
+        @Override
+        public void onApplicationEnd(SparkListenerApplicationEnd end) {
+          uninstall.run();
+        }
+      });
+    } catch (RuntimeException | LinkageError e) {
+      LOG.debug("Failed to filter the migration's warnings, which needs Log4j 2", e);
+    }
   }
 
   /** Returns the settings for Spark's feature steps. With its own decommissioning, Spark would drop the template's hooks. */

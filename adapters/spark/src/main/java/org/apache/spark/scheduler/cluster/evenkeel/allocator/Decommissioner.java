@@ -126,6 +126,7 @@ final class Decommissioner implements TaskResults.Handler {
     LastHeartbeats.install(scheduler.sc(), stopping::contains);
     StorageTotals.install(scheduler.sc());
     LocationBroadcasts.install(scheduler.sc(), timer);
+    DecommissionSetup.dropHarmlessWarnings(scheduler.sc());
     DecommissionSetup.configureExecutors(scheduler.sc(), manager.requests);
     timer.every(POLL_INTERVAL, this::poll);
   }
@@ -367,8 +368,8 @@ final class Decommissioner implements TaskResults.Handler {
           executor.readers = ShuffleReaders.redirect(scheduler).of(executor.shuffles);
           executor.move = agents.announceMove(executor.id);
           if (executor.departure.isRedirected()) {
-            LOG.info("Executor {} has migrated its map outputs, and waits for {} that may read from it", executor.id,
-                Summary.count(executor.readers.size(), "task"));
+            LOG.info("Executor {} has migrated its map outputs{}", executor.id,
+                executor.readers.isEmpty() ? "" : ", and waits for " + Summary.count(executor.readers.size(), "task") + " that may read from it");
           }
         }
         break;

@@ -1,6 +1,8 @@
 package org.apache.spark.scheduler.cluster.evenkeel.agent;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.stream.Collectors;
@@ -20,7 +22,7 @@ class MigrationWarningsTest {
   private static final List<String> ALL = List.of(SHUFFLE, CACHE, EMPTY, FAILURE);
 
   private static List<String> kept(String logger, boolean hasMapOutputs, boolean hasCachedBlocks) {
-    var filter = new MigrationWarnings(() -> hasMapOutputs, () -> hasCachedBlocks);
+    var filter = MigrationWarnings.ofExecutor(() -> hasMapOutputs, () -> hasCachedBlocks);
     var event = Log4jLogEvent.newBuilder().setLoggerName(logger);
     return ALL.stream()
         .filter(
@@ -35,6 +37,28 @@ class MigrationWarningsTest {
     assertEquals(List.of(FAILURE), kept(SPARK, false, false));
     assertEquals(List.of(SHUFFLE, FAILURE), kept(SPARK, true, false));
     assertEquals(List.of(CACHE, FAILURE), kept(SPARK, false, true));
+  }
+
+  private static boolean driverDrops(boolean scalesIn, String logger, String text) {
+    var event =
+        Log4jLogEvent.newBuilder()
+            .setLoggerName("org.apache.spark." + logger)
+            .setMessage(new SimpleMessage(text));
+    return MigrationWarnings.ofDriver(scalesIn).filter(event.build()) == Filter.Result.DENY;
+  }
+
+  @Test
+  void theDriverStillReportsTheLossOfACachedBlock() {
+    String master = "storage.BlockManagerMasterEndpoint";
+    assertTrue(driverDrops(true, master, "No more replicas available for broadcast_2_piece0!"));
+    assertFalse(driverDrops(true, master, "No more replicas available for rdd_2_0!"));
+  }
+
+  @Test
+  void theWarningAboutShuffleTrackingHoldsWithoutScaleIn() {
+    String text = "You are enabling both shuffle tracking and other DA supported mechanism";
+    assertTrue(driverDrops(true, "ExecutorAllocationManager", text));
+    assertFalse(driverDrops(false, "ExecutorAllocationManager", text));
   }
 
   @Test
