@@ -106,16 +106,22 @@ class Long(CostCase):
             self.assertIn("decommissioned: 1 of 1 executor without loss", finish(app, watch).log)
 
     def test_no_blocks_move_to_an_executor_that_hangs(self):
-        with Application("hung-peer") as app:
+        self.pause_an_executor("hung-peer", is_busy=True, reason="no other executor can take its data")
+
+    def test_an_executor_that_hangs_is_not_chosen(self):
+        self.pause_an_executor("hung-idle", is_busy=False, reason="it does not respond")
+
+    def pause_an_executor(self, name, is_busy, reason):
+        with Application(name) as app:
             watch = submit(app, tail(90, reads_slowly=False) | {"executors": 2}, SCALE_IN | TWO_EXECUTORS | SHORT_TIMEOUT)
             app.wait_until("an executor exists", lambda: watch.pods)
             busy = wait_for_log(app, r"Starting task 0.0 in stage 3.0 .*executor (\d)(?s:.*)\(7/8\)")[1]
-            (pod,) = app.get("pods", f"spark-exec-id={busy}")
+            (pod,) = app.get("pods", f"spark-role=executor,spark-exec-id{'=' if is_busy else '!='}{busy}")
             processes = app.processes(pod)
             for pid in processes:
                 os.kill(pid, signal.SIGSTOP)
             time.sleep(25)
-            log = wait_for_log(app, "stays while no other executor can take its data").string
+            log = wait_for_log(app, f"stays while {reason}").string
             for pid in processes:
                 os.kill(pid, signal.SIGCONT)
             self.assertNotIn("because it is idle", log)

@@ -67,6 +67,8 @@ final class Holdings {
     /** Whether Spark currently sends the executor no blocks, or the executor does not respond. */
     boolean isExcluded;
 
+    boolean isUnresponsive;
+
     /** Whether the executor has a block that must not move, or that can't. */
     boolean isPinned;
 

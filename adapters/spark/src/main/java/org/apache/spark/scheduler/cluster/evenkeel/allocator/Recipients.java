@@ -64,7 +64,8 @@ final class Recipients {
           holding.shuffleLimit = shuffleLimit;
           holding.disk = agents.diskOf(id);
           holding.heapRoom = agents.heapRoomOf(id);
-          holding.isExcluded = excluded.contains(id) || agents.isUnresponsive(id);
+          holding.isUnresponsive = agents.isUnresponsive(id);
+          holding.isExcluded = excluded.contains(id) || holding.isUnresponsive;
         });
     return new Holdings(
         holdings, sc.conf().getInt("spark.storage.decommission.shuffleBlocks.maxThreads", 8));

@@ -160,6 +160,7 @@ final class ScaleIn {
   private Map<String, Integer> removable(Set<String> idle, Set<String> peers, Set<String> leaving) {
     SparkConf conf = scheduler.sc().conf();
     exclude(idle, id -> excludesOnFailure(conf), "spark.excludeOnFailure is enabled");
+    exclude(idle, id -> peers.size() == 1, "it is the last one");
     long allowed = activity.allowedRemovals(expectsWork());
     exclude(idle, id -> allowed == 0, TOO_MUCH_DELAY);
     exclude(idle, id -> decommissioner.hasStalled(), "the blocks of another executor don't move");
@@ -168,6 +169,8 @@ final class ScaleIn {
       return Map.of();
     }
     Holdings holdings = decommissioner.holdings();
+    // Spark would report the heartbeat timeout of a leaving executor as a graceful removal.
+    exclude(idle, id -> holdings.of(id).isUnresponsive, "it does not respond");
     exclude(idle, id -> holdings.of(id).hasCheckpoint, "it holds a localCheckpoint");
     exclude(idle, id -> holdings.of(id).isPinned, "it holds a block that can't move");
     long cacheSeconds = conf.getTimeAsSeconds(CACHE_TIMEOUT, "0s");
@@ -184,12 +187,10 @@ final class ScaleIn {
         idle,
         id -> !holdings.of(id).rdds.isEmpty() && !activity.allowsMovingCache(id),
         "its cached blocks may soon be read again");
-    if (peers.size() > 1) {
-      exclude(
-          idle,
-          pods::outlastsExit,
-          "its pod has a sidecar, and a dry run of the pod's deletion fails");
-    }
+    exclude(
+        idle,
+        pods::outlastsExit,
+        "its pod has a sidecar, and a dry run of the pod's deletion fails");
     Map<String, Integer> removable = new HashMap<>();
     List<String> fitting = holdings.removable(idle, peers, leaving);
     List<String> spare = holdings.leavingAtLeast(reserveForSpeculation(conf), fitting, peers);
@@ -203,7 +204,6 @@ final class ScaleIn {
         idle,
         id -> !removable.containsKey(id) && fitting.contains(id),
         "a speculative copy may need it");
-    exclude(idle, id -> peers.size() == 1, "it is the last one");
     exclude(
         idle,
         id -> !removable.containsKey(id) && removable.size() == peers.size() - 1,
