@@ -245,6 +245,19 @@ class Decommissioning(Case):
             app.wait_for_tasks(1, besides=first + second)
             self.finish(app)
 
+    def test_the_sidecar_of_an_evicted_executor_does_not_keep_its_pod_after_the_application(self):
+        sidecar = {"name": "proxy", "image": IMAGE, "command": ["sleep", "9999"]}
+        with Application("last-sidecar") as app:
+            app.grant(KUBEFLOW_RULES)
+            template = write_template(app, {"containers": [{"name": "spark"}, sidecar]})
+            app.submit(JVM_JOB, LOSSLESS | {"kubernetes.executor.podTemplateFile": template})
+            evicted, _ = app.wait_for_tasks()
+            app.evict(evicted)
+            wait_for_log(app, "has 600 s to leave")
+            app.gate.open()
+            self.assert_succeeds(app, "executors lost: 1 (still terminating|evicted)")
+            self.assertEqual(app.get("pods", f"spark-exec-id={executor_id(evicted)}"), [])
+
 
 class FallbackAndSummary(Case):
     def test_executors_move_to_the_fallback_and_the_summary_matches_their_timestamps(self):

@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.spark.SparkConf;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerExecutorAdded;
@@ -142,13 +143,25 @@ final class AdmittedPods extends SparkListener {
     if (sparkGraceSeconds >= graceSeconds()) {
       return;
     }
-    timer.after(exitTimeout.plusSeconds(sparkGraceSeconds), () -> request(id, () -> {
-      Pod pod = pods.apply(id).get();
-      if (pod != null && isHeldBySidecar(pod, graceSeconds())) {
-        LOG.info("Executor {} has ended, and a sidecar keeps its pod, so the pod is deleted by force", id);
-        pods.apply(id).withGracePeriod(0).delete();
-      }
-    }));
+    timer.after(exitTimeout.plusSeconds(sparkGraceSeconds), () -> request(id, () -> forceIfHeld(id, pods.apply(id).get())));
+  }
+
+  /** Does the work of {@link #limitTermination} at the end of the application, after which no timer runs. */
+  CompletableFuture<Void> limitTerminations(Supplier<List<Pod>> list) {
+    if (!haveSidecars || sparkGraceSeconds >= graceSeconds()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return CompletableFuture.supplyAsync(list, threads).thenCompose(all -> CompletableFuture.allOf(all.stream().map(pod -> {
+      String id = pod.getMetadata().getLabels().get("spark-exec-id");
+      return request(id, () -> forceIfHeld(id, pod));
+    }).toArray(CompletableFuture<?>[]::new)));
+  }
+
+  private void forceIfHeld(String id, Pod pod) {
+    if (pod != null && isHeldBySidecar(pod, graceSeconds())) {
+      LOG.info("Executor {} has ended, and a sidecar keeps its pod, so the pod is deleted by force", id);
+      pods.apply(id).withGracePeriod(0).delete();
+    }
   }
 
   /**

@@ -416,6 +416,11 @@ final class Decommissioner implements TaskResults.Handler {
     }
   }
 
+  /** Returns the number of executors whose pods the cluster is still removing. */
+  long countTerminating() {
+    return disrupted.stream().filter(id -> !executors.isLost(id)).count();
+  }
+
   /** Returns the lines for the {@link Summary}. */
   List<String> lines() {
     if (completed + interrupted == 0) {

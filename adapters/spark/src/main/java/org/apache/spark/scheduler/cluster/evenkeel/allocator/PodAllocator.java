@@ -173,6 +173,7 @@ public final class PodAllocator {
       decommissioner = new Decommissioner(backend, scheduler, manager, executors, targetFloors, admitted, migratesOnItsOwn,
           pods.hasOwnHook());
       summary.add(decommissioner::lines);
+      losses.includeTerminating(decommissioner::countTerminating);
       handlers.add(decommissioner);
     }
     pods.fallback.report(manager, summary);
@@ -329,8 +330,11 @@ public final class PodAllocator {
     if (admitted != null) {
       clearTargets();
       // If this fails or takes too long, the regular deletion below removes the pods.
-      manager.requests.submit(() -> admitted.deleteStarting(manager.call("GET", "/v1/executors", null)).get())
-          .exceptionally(error -> null).join();
+      var terminating = admitted.limitTerminations(this::listPods);
+      manager.requests.submit(() -> {
+        admitted.deleteStarting(manager.call("GET", "/v1/executors", null)).get();
+        return terminating.get();
+      }).exceptionally(error -> null).join();
     }
     boolean completed = manager.deleteExecutorsAndStop(SHUTDOWN_TIMEOUT);
     kubeconfig.close();

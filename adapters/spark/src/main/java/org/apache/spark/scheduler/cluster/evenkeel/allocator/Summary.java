@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.spark.scheduler.cluster.evenkeel.common.ExecutorLoss;
@@ -50,6 +51,12 @@ final class Summary {
     private final Map<String, Long> lost = new TreeMap<>();
     private long removed;
     private long rejected;
+    private LongSupplier terminating = () -> 0;
+
+    /** Adds the executors whose pods the cluster is removing. Their cause is reported only when those pods have ended. */
+    synchronized void includeTerminating(LongSupplier count) {
+      terminating = count;
+    }
 
     synchronized void add(ExecutorLoss loss) {
       if (loss.isIntentional) {
@@ -62,9 +69,12 @@ final class Summary {
     }
 
     synchronized List<String> lines() {
-      String causes = lost.entrySet().stream().sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+      Map<String, Long> counts = new TreeMap<>(lost);
+      counts.put("still terminating", terminating.getAsLong());
+      counts.values().remove(0L);
+      String causes = counts.entrySet().stream().sorted(Map.Entry.<String, Long>comparingByValue().reversed())
           .map(entry -> entry.getValue() + " " + entry.getKey()).collect(Collectors.joining(", "));
-      List<String> lines = new ArrayList<>(List.of("executors lost: " + (lost.isEmpty() ? "none" : causes)));
+      List<String> lines = new ArrayList<>(List.of("executors lost: " + (counts.isEmpty() ? "none" : causes)));
       if (removed > 0) {
         lines.add("executors removed on purpose: " + removed);
       }
