@@ -11,8 +11,7 @@ public final class CheckLinks {
   public static void main(String[] args) throws ReflectiveOperationException {
     Method find = Class.forName("org.apache.spark.scheduler.cluster.evenkeel.allocator.Links").getDeclaredMethod("missing", Collection.class, Predicate.class);
     find.setAccessible(true);
-    // The check sees only public members, and Links calls protected constructors.
-    Predicate<String> isFollowed = name -> !name.contains("/Links");
+    Predicate<String> isFollowed = name -> true;
     Collection<?> missing = (Collection<?>) find.invoke(null, List.of("dev/evenkeel/spark/Allocator"), isFollowed);
     missing.forEach(member -> System.out.println("missing: " + member));
     System.exit(missing.isEmpty() ? 0 : 1);

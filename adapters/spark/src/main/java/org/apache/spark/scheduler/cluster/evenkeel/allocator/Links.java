@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
+import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -31,6 +32,7 @@ final class Links extends ClassVisitor {
   private final Predicate<String> isFollowed;
   private final Set<String> checked = new HashSet<>();
   private final Set<String> missing = new TreeSet<>();
+  private String superclass;
 
   private Links(Collection<String> classes, Predicate<String> isFollowed) {
     super(Opcodes.ASM9);
@@ -51,6 +53,11 @@ final class Links extends ClassVisitor {
       }
     }
     return links.missing;
+  }
+
+  @Override
+  public void visit(int version, int access, String name, String signature, String superName, String[] interfaces) {
+    superclass = superName;
   }
 
   @Override
@@ -88,7 +95,7 @@ final class Links extends ClassVisitor {
     }
   }
 
-  private static boolean exists(boolean isStatic, String owner, String name, String descriptor) {
+  private boolean exists(boolean isStatic, String owner, String name, String descriptor) {
     MethodHandles.Lookup lookup = MethodHandles.publicLookup();
     try {
       Class<?> type = Class.forName(owner.replace('/', '.'), false, LOADER);
@@ -96,6 +103,10 @@ final class Links extends ClassVisitor {
         return Type.getDescriptor(type.getField(name).getType()).equals(descriptor);
       }
       MethodType signature = MethodType.fromMethodDescriptorString(descriptor, LOADER);
+      if (name.equals("<init>") && owner.equals(superclass)) {
+        int modifiers = type.getDeclaredConstructor(signature.parameterArray()).getModifiers();
+        return Modifier.isPublic(modifiers) || Modifier.isProtected(modifiers);
+      }
       if (name.equals("<init>")) {
         lookup.findConstructor(type, signature);
       } else if (isStatic) {
