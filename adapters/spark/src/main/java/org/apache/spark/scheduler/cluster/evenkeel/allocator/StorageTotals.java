@@ -3,8 +3,10 @@ package org.apache.spark.scheduler.cluster.evenkeel.allocator;
 import org.apache.spark.SparkContext;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerBlockUpdated;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
 import org.apache.spark.storage.BlockUpdatedInfo;
 import org.apache.spark.storage.StorageLevel;
+import org.slf4j.Logger;
 
 /**
  * Keeps the size of a cached RDD correct in Spark's UI and REST API when its blocks move. An
@@ -12,6 +14,8 @@ import org.apache.spark.storage.StorageLevel;
  * then adds the block's size instead of subtracting it.
  */
 final class StorageTotals extends SparkListener {
+  private static final Logger LOG = Loggers.of(StorageTotals.class);
+
   private final SparkListener status;
 
   private StorageTotals(SparkListener status) {
@@ -20,9 +24,15 @@ final class StorageTotals extends SparkListener {
 
   /** Runs on the thread of Spark's listener, which gets each event first. */
   static void install(SparkContext sc) {
-    var status = sc.statusStore().listener();
-    if (status.isDefined()) {
-      sc.listenerBus().addToStatusQueue(new StorageTotals(status.get()));
+    try {
+      var status = sc.statusStore().listener();
+      if (status.isDefined()) {
+        sc.listenerBus().addToStatusQueue(new StorageTotals(status.get()));
+      }
+    } catch (LinkageError e) {
+      LOG.warn(
+          "Spark's UI may overstate the size of cached data that has moved, because this build of Spark differs from Apache's: {}",
+          e.toString());
     }
   }
 
