@@ -4,7 +4,7 @@
     PYTHONPATH=adapters/spark/tests python3 -m bench.cost_report runs.jsonl
 
 Each job has up to four executors with two cores, and takes about five minutes. This command prints a line of JSON for each run. The
-variants of a job run next to each other in time, and their order changes in each round. rig/cluster_mode.py describes the environment.
+variants are interleaved, and their order changes in each round. rig/cluster_mode.py describes the environment.
 
 An application requests 4.4 GiB, and each node offers the machine's memory. Start enough nodes for --parallel, or the runs fail.
 """
@@ -67,10 +67,12 @@ class Run(NamedTuple):
 
 
 def schedule(args: argparse.Namespace, jobs: list[str]) -> Iterator[Run]:
+    """All variants of a job follow the same other jobs, because a job that uses much CPU time delays the start of the next ones."""
     numbers = itertools.count()
-    for round_number, startup, job in itertools.product(range(args.rounds), args.startups, jobs):
-        for variant in variants_of_round(round_number, args.variants, args.rotate_tuned):
-            yield Run(next(numbers), startup, job, variant)
+    for round_number, startup in itertools.product(range(args.rounds), args.startups):
+        variants = variants_of_round(round_number, args.variants, args.rotate_tuned)
+        for turn, (index, job) in itertools.product(range(len(variants)), enumerate(jobs)):
+            yield Run(next(numbers), startup, job, variants[(turn + index) % len(variants)])
 
 
 def measure(run: Run, plan: Object, has_started: threading.Event) -> bool:
