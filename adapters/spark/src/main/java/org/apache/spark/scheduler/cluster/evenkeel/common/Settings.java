@@ -36,18 +36,20 @@ public final class Settings {
       new Setting(Topic.MEMORY, "executor.maxMemory", "none",
           "Lets executors [grow when they run out of memory](spark-memory.md). The value is the most memory that an executor's "
               + "pod may have, including the overhead. A number without a unit is in MiB."),
-      new Setting(Topic.SPOT, "decommission.enabled", "`false`, or `true` with `scaleIn.enabled`",
+      new Setting(Topic.SPOT, "decommission.enabled", "`false`, or `true` with `scaleIn.enabled` and dynamic allocation",
           "If `true`, an executor that is evicted or scaled in [finishes its tasks and moves its "
               + "data](spark-spot.md#lossless-decommissioning) before it exits. It has no effect if `drainDisrupted` is `false`."),
       new Setting(Topic.SPOT, "decommission.gracePeriod", "`2m`",
           "With `decommission.enabled`, this becomes the `terminationGracePeriodSeconds` of the executor pods, unless they have a "
-              + "longer one. Set it to the time between your platform's warning and the loss of a node. It must be between "
+              + "longer one or an admission policy rejects it. "
+              + "Set it to the time between your platform's warning and the loss of a node. It must be between "
               + "`1s` and `365d`."),
       new Setting(Topic.SPOT, "decommission.onSignal", "as `spark.decommission.enabled`",
           "With `decommission.enabled`, an executor follows Spark's own decommissioning when [the kubelet ends its "
               + "pod](spark-spot.md#nodes-that-shut-down-without-a-deletion) without a deletion, as on GKE's spot nodes."),
       new Setting(Topic.SPOT, "decommission.reroute", "`true`",
-          "With `decommission.enabled`, [running tasks follow the blocks that move](spark-spot.md#running-tasks-follow-the-blocks). If "
+          "With `decommission.enabled` and Spark's own shuffle without an external service, "
+              + "[running tasks follow the blocks that move](spark-spot.md#running-tasks-follow-the-blocks). If "
               + "`false`, no code of Evenkeel runs in the executors, and an executor that leaves waits for the tasks that may read from it."),
       new Setting(Topic.SPOT, "fallback.node.selector.", "none",
           "Selects the [fallback nodes](spark-spot.md#fall-back-to-on-demand-nodes), which executors use when their preferred "
@@ -101,7 +103,7 @@ public final class Settings {
               + "`spark.dynamicAllocation.executorIdleTimeout` if one of them is longer."),
       new Setting(Topic.PODS, "maxRetryDelay", "`2s`",
           "Evenkeel waits at most this long before it retries a Kubernetes API request that was refused or has failed. The value "
-              + "must be at least `1s`."),
+              + "must be at least `1s`. A `Retry-After` header takes precedence."),
       new Setting(Topic.PODS, "podRefreshInterval", "`10s`, or `1m` with a pod template file",
           "At this interval, Evenkeel runs your custom feature steps again and downloads a remote pod template again. New "
               + "executors get the result. With `0`, all executors get the pod that was built first, even if a local template file "
