@@ -3786,7 +3786,7 @@ spec:
                 description: "The probe of each template, by the template's hash. Outdated workers keep it when spec.probe changes."
                 type: object
               readyReplicas:
-                description: "Workers whose pods are Ready. If any worker reports, those with the current template must have reported too."
+                description: "Workers that have been Ready for minReadySeconds. If any worker reports, those with the current template must have reported too."
                 type: integer
               replicas:
                 description: "Workers that exist and are not being removed."

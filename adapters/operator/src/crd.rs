@@ -264,7 +264,7 @@ fn status_schema() -> Value {
         "properties": {
             "observedGeneration": field("integer", "The generation that this status describes."),
             "replicas": field("integer", "Workers that exist and are not being removed."),
-            "readyReplicas": field("integer", "Workers whose pods are Ready. If any worker reports, \
+            "readyReplicas": field("integer", "Workers that have been Ready for minReadySeconds. If any worker reports, \
                 those with the current template must have reported too."),
             "updatedReplicas": field("integer", "Workers with the current template."),
             "busyReplicas": field("integer", "Workers that have a task or have not reported recently."),
