@@ -45,6 +45,6 @@ if __name__ == "__main__":
                 wait_for_idle()
                 times.append(measure(f"spark+evenkeel://{location}"))
                 print(location, *(f"{sample:.2f}" for sample in times[-1]), flush=True)
-    for index, label in enumerate(("the first task", "a task on each")):
+    for index, label in enumerate(("the first task", "all executors registered and more tasks run")):
         cold, warm = (statistics.median(sample[index] for sample in times[1:]) for times in durations.values())
         print(f"{label}: cold {cold:.2f} s, warm {warm:.2f} s: {cold / warm:.1f} times as fast")
