@@ -144,13 +144,11 @@ impl Spec {
         });
         for setting in settings() {
             let value = get(spec, &setting.in_spec);
-            if value.as_str().is_some_and(|text| text.ends_with('%')) && setting.is_amount() {
-                // The file's value applies only to the replacements of `roll.every`.
-                set(&mut file, &setting.in_file, 1.into());
-            } else if !value.is_null() {
+            if !value.is_null() {
                 set(&mut file, &setting.in_file, value.clone());
             }
         }
+        resolve_percentages(&mut file["groups"][GROUP], &service);
         let probe = Some(&spec["probe"]).filter(|probe| !probe.is_null());
         let identity = serde_json::from_value(spec["workerIdentity"].clone());
         let parsed = file::parse_with_keys(&file.to_string(), "", None);
@@ -236,6 +234,24 @@ fn parse_service(spec: &Value) -> Result<Service, String> {
     service.min_ready = Span(min_ready.saturating_mul(1000));
     service.restart_containers = spec["template"]["spec"]["restartPolicy"] != "Never";
     Ok(service)
+}
+
+/// Replaces the percentages in a group's `roll` with numbers, which a fleet file needs. These limits
+/// apply only to `roll.every`. A percentage allows one worker there, unless it allows a rollout none.
+fn resolve_percentages(group: &mut Value, service: &Service) {
+    let target = group["target"].as_u64().unwrap_or(1).max(1);
+    let Some(roll) = group.get_mut("roll") else {
+        return;
+    };
+    if let Amount::Percent(_) = service.max_unavailable {
+        roll["max_unavailable"] = service.unavailable(target).min(1).into();
+    } else if roll["max_surge"].is_string() {
+        // With a surge of 0%, a worker has to go first.
+        roll["max_unavailable"] = service.unavailable(target).into();
+    }
+    if roll["max_surge"].is_string() {
+        roll["max_surge"] = service.surge(target).min(1).into();
+    }
 }
 
 /// Adapts a template that may have been copied from a Deployment.
@@ -347,6 +363,25 @@ mod tests {
             set(&mut spec, &setting.in_spec, example);
             let config = parse(spec).expect(setting.key.path).settings.file.config;
             assert_ne!(config, plain.settings.file.config, "{}", setting.key.path);
+        }
+    }
+
+    #[test]
+    fn periodic_replacements_stay_within_percentages() {
+        for (replicas, surge, unavailable, expected) in [
+            (8, json!("25%"), json!("25%"), (1, 1)),
+            (2, json!("25%"), json!("25%"), (1, 0)),
+            (0, json!("25%"), json!("25%"), (1, 0)),
+            (8, json!(2), json!("0%"), (2, 0)),
+            (8, json!("0%"), json!(3), (0, 3)),
+            (8, json!("0%"), json!(0), (0, 1)),
+            (2, json!(0), json!("25%"), (0, 1)),
+        ] {
+            let limits = json!({"every": "1h", "maxSurge": surge, "maxUnavailable": unavailable});
+            let spec = parse(json!({"replicas": replicas, "roll": limits})).unwrap();
+            let roll = &spec.settings.file.config.groups[GROUP].roll;
+            let actual = (roll.at_once, roll.max_unavailable);
+            assert_eq!(actual, expected, "{replicas} replicas, {limits}");
         }
     }
 
