@@ -32,7 +32,7 @@ async fn read_or_generate(objects: &Objects, namespace: &str) -> Result<Value, O
         |metadata: Value| json!({"metadata": metadata, "stringData": {FIELD: random_key()}});
     match objects.get::<Value>(&path).await {
         Ok(secret) if key_in(&secret).is_some() => Ok(secret),
-        // The chart installs an empty Secret, so that the operator need not be allowed to create any.
+        // With an empty Secret in place, the operator need not be allowed to create one.
         Ok(secret) => {
             let unchanged = json!({"resourceVersion": secret["metadata"]["resourceVersion"]});
             objects.patch(&path, &with_key(unchanged)).await
