@@ -358,6 +358,8 @@ fn non_empty_name(text: Option<&str>) -> Option<Name> {
     text.filter(|text| !text.is_empty()).map(Name::from)
 }
 
+// cargo-semver-checks treats a hidden path as removed, unless that path is also deprecated.
+#[deprecated = "renamed to `ViewError`"]
 #[doc(hidden)]
 #[allow(deprecated, reason = "keeps the old name")]
 pub use crate::compat::NoView;
