@@ -18,7 +18,7 @@ EXECUTORS = 4
 
 
 def measure(master: str) -> tuple[float, float]:
-    """Returns the seconds from the request until the first Python task finishes, and until one has finished on every executor."""
+    """Returns the seconds from the request until the first Python task finishes, and until all executors are up and more tasks have run."""
     conf = SparkConf().setMaster(master).set("spark.executor.instances", 0).set("spark.executor.cores", 1)
     if command := os.environ.get("EVENKEEL_BIN"):
         conf.set("spark.evenkeel.command", command)
