@@ -53,7 +53,10 @@ impl Planner<'_> {
             return;
         }
         self.delete_budget = DeleteBudget::new(self.snapshot, self.config, self.gate.now);
-        for summary in groups.iter() {
+        // Groups with `consolidate` come last, because they depend on which peers stay.
+        let mut ordered: Vec<_> = groups.iter().collect();
+        ordered.sort_by_key(|summary| self.config.group(summary.group).consolidate);
+        for summary in ordered {
             if self.remove_service_workers(summary) {
                 continue;
             }
