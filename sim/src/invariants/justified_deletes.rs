@@ -282,6 +282,17 @@ fn check_not_needed(
     if remaining >= target || model.suspended || model.shutdown.is_some() {
         return Ok(());
     }
+    // MOVE: during a rollout, an unavailable worker makes room for a displaced one's replacement.
+    let workers = ground_truth.config.self_reporting(&record.group);
+    let service = workers.and_then(|workers| workers.service.as_ref());
+    let can_restore = service.is_some_and(|service| service.previous_template.is_some());
+    let is_available = record.registered && record.pod_ready.certainly;
+    let has_displaced_peer = model.executors.iter().any(|(id, it)| {
+        *id != executor && it.group == record.group && it.may_stay() && it.displaced.possibly
+    });
+    if can_restore && !is_available && has_displaced_peer {
+        return Ok(());
+    }
     // The controller counts an adopted foreign pod even if it was refused before the adoption, so
     // the model's count may be too low.
     let has_foreign_pods = model
