@@ -28,6 +28,8 @@ pub(crate) struct Rollout {
     pub outdated_excess: u64,
     /// Workers of the current template above the target or the ceiling.
     pub updated_excess: u64,
+    /// MOVE: the part of `updated_excess` that only makes room for displaced workers.
+    pub yielding: u64,
     /// Workers to create from the previous template, because the floor needs them.
     pub outdated_missing: u64,
     /// Workers to create from the current template.
@@ -63,6 +65,7 @@ impl Rollout {
                     .saturating_sub(ceiling)
                     .max(outdated.saturating_sub(target)),
                 updated_excess,
+                yielding: 0,
                 outdated_missing,
                 updated_missing: missing - outdated_missing,
                 surge: current.saturating_sub(target).min(surge),
@@ -82,12 +85,11 @@ impl Rollout {
         let yielding = lacking.min(unavailable);
         let outdated_missing = restorable.min(room);
         let above_ceiling = (current - outdated_excess).saturating_sub(ceiling);
+        let surplus = updated.saturating_sub(target).max(above_ceiling);
         Some(Self {
             outdated_excess,
-            updated_excess: updated
-                .saturating_sub(target)
-                .max(above_ceiling)
-                .max(yielding),
+            updated_excess: surplus.max(yielding),
+            yielding: yielding.saturating_sub(surplus),
             outdated_missing,
             updated_missing: target.saturating_sub(updated).min(room - outdated_missing),
             surge: surge.min(outdated),
@@ -146,9 +148,22 @@ impl Planner<'_> {
         let Some(service) = summary.policy.service else {
             return false;
         };
+        let removals = self.planned_removals();
         self.remove_service_excess(summary, service);
         self.remove_displaced(summary, service);
+        // Any other removal makes room too, so the next plan decides whether more is needed.
+        if let Some(rollout) = summary.rollout
+            && rollout.yielding > 0
+            && self.planned_removals() == removals
+        {
+            self.remove_updated(summary, rollout.updated_excess);
+        }
         true
+    }
+
+    fn planned_removals(&self) -> usize {
+        let plan = &self.plan;
+        plan.withdrawn.len() + plan.rolled.len() + plan.released.len() + plan.deleted().count()
     }
 
     /// Removes the workers that a service's target and rollout do not need.
@@ -166,8 +181,13 @@ impl Planner<'_> {
         let allowed = allowed.max(outdated.saturating_sub(summary.target));
         limit_busy(&mut victims, allowed);
         self.remove_workers(summary, victims, Why::Roll);
+        self.remove_updated(summary, rollout.updated_excess - rollout.yielding);
+    }
+
+    /// Removes the `count` least useful workers of the current template.
+    fn remove_updated(&mut self, summary: &GroupSummary<'_>, count: u64) {
         let updated = |it: &Executor| !it.outdated && !it.is_displaced();
-        let victims = self.least_useful(summary, rollout.updated_excess, updated);
+        let victims = self.least_useful(summary, count, updated);
         self.remove_workers(summary, victims, Why::Shrink1);
     }
 
