@@ -73,6 +73,13 @@ fn cloud_seeds_break_no_invariant() {
     search(run_on_cloud, &expected);
 }
 
+/// One list omits a deleted job by mistake, and lists then fail until the cloud has forgotten the
+/// job. An outdated list shows it once more.
+#[test]
+fn a_deleted_job_stays_hidden_after_an_outage() {
+    assert_eq!(run_on_cloud(2615, false).violation, None);
+}
+
 #[test]
 fn a_seed_always_gives_the_same_run() {
     for run in [run, run_on_cloud] {

@@ -53,11 +53,6 @@ impl Lists {
     pub fn evidence(&self) -> Evidence {
         self.evidence_from(self.known_from())
     }
-
-    /// Like [`evidence`](Self::evidence), for a claim that no later list may contradict.
-    pub fn final_evidence(&self) -> Evidence {
-        self.evidence().lasting(self.period + self.lag)
-    }
 }
 
 /// The lists that support one claim, such as that a job is missing.

@@ -5,10 +5,14 @@ use super::{
     storage::{JobKey, RecordKind, Storage},
 };
 use std::{collections::BTreeMap, io};
+use tokio::time::Instant;
 
 #[derive(Debug)]
 struct Tombstone {
     absence: Evidence,
+    /// Set once the absence is proven: the time from which no outdated list can show the job. It
+    /// counts from the last list of the proof, because the earlier ones may have been incomplete.
+    unlisted_from: Option<Instant>,
     /// Set once the job has ended. Lists that it does not admit may still show the job as running.
     ended: Option<Evidence>,
 }
@@ -16,9 +20,20 @@ struct Tombstone {
 impl Tombstone {
     fn new(lists: &Lists) -> Self {
         Self {
-            absence: lists.final_evidence(),
+            absence: lists.evidence(),
+            unlisted_from: None,
             ended: None,
         }
+    }
+
+    /// Applies a list, and returns whether no later list can show the job.
+    fn apply_list(&mut self, poll: Poll, lists: &Lists, is_known: bool) -> bool {
+        if !self.absence.record(poll, !is_known) {
+            self.unlisted_from = None;
+            return false;
+        }
+        let unlisted_from = *self.unlisted_from.get_or_insert(lists.known_from());
+        Instant::now() >= unlisted_from
     }
 }
 
@@ -71,9 +86,9 @@ impl Tombstones {
     }
 
     /// Removes the tombstones of jobs that the back end has forgotten.
-    pub fn prune(&mut self, poll: Poll, is_known: impl Fn(&JobKey) -> bool) {
+    pub fn prune(&mut self, poll: Poll, lists: &Lists, is_known: impl Fn(&JobKey) -> bool) {
         self.all.retain(|key, tombstone| {
-            let is_forgotten = tombstone.absence.record(poll, !is_known(key));
+            let is_forgotten = tombstone.apply_list(poll, lists, is_known(key));
             if is_forgotten {
                 self.storage.remove(RecordKind::Deleted, key);
             }

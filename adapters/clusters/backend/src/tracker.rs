@@ -80,7 +80,7 @@ impl Tracker {
         }
         let found = self.find_unlisted(&listed);
         let is_known = |key: &JobKey| listed.contains_key(key) || self.entries.contains_key(key);
-        self.tombstones.prune(poll, is_known);
+        self.tombstones.prune(poll, &self.lists, is_known);
         let mut ended = Vec::new();
         for (key, entry) in &mut self.entries {
             if !listed.contains_key(key) && entry.on_missing(poll) {
