@@ -282,15 +282,7 @@ fn check_not_needed(
     if remaining >= target || model.suspended || model.shutdown.is_some() {
         return Ok(());
     }
-    // MOVE: during a rollout, an unavailable worker makes room for a displaced one's replacement.
-    let workers = ground_truth.config.self_reporting(&record.group);
-    let service = workers.and_then(|workers| workers.service.as_ref());
-    let can_restore = service.is_some_and(|service| service.previous_template.is_some());
-    let is_available = record.registered && record.pod_ready.certainly;
-    let has_displaced_peer = model.executors.iter().any(|(id, it)| {
-        *id != executor && it.group == record.group && it.may_stay() && it.displaced.possibly
-    });
-    if can_restore && !is_available && has_displaced_peer {
+    if makes_room_for_move(ground_truth, process, executor) {
         return Ok(());
     }
     // The controller counts an adopted foreign pod even if it was refused before the adoption, so
@@ -308,6 +300,31 @@ fn check_not_needed(
         ));
     }
     Ok(())
+}
+
+/// MOVE: returns whether the executor is an unavailable worker of a rollout's new template, and a
+/// displaced worker's replacement needs its room.
+fn makes_room_for_move(ground_truth: &GroundTruth, process: u32, executor: ExecutorId) -> bool {
+    let model = &ground_truth.processes[&process];
+    let record = &model.executors[&executor];
+    let service = ground_truth.config.service(&record.group);
+    let (Some(service), Some(spec)) = (service, model.groups.get(&record.group)) else {
+        return false;
+    };
+    let previous = service.previous_template;
+    let is_rolling = !service.paused && previous.is_some_and(|it| it != spec.template);
+    let name = executor.pod_name(&ground_truth.fleet);
+    let pod = ground_truth.pods.get(&name);
+    let is_current = !pod.is_some_and(|pod| is_outdated(ground_truth, process, pod));
+    let is_available = record.registered && record.pod_ready.certainly;
+    let has_displaced_peer = model.executors.iter().any(|(id, it)| {
+        *id != executor && it.group == record.group && it.may_stay() && it.displaced.possibly
+    });
+    // The controller restores at most the floor, so that much room always suffices.
+    let floor = spec.target.saturating_sub(service.unavailable(spec.target));
+    let ceiling = spec.target.saturating_add(service.surge(spec.target));
+    let lacks_room = ceiling.saturating_sub(model.believed_count(&record.group)) < floor;
+    is_rolling && is_current && !is_available && has_displaced_peer && lacks_room
 }
 
 /// Returns whether the engine is still draining the executor and the drain timeout has not expired.
