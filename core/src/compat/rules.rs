@@ -38,6 +38,11 @@ impl Config {
     pub(crate) fn awaits_final_phase(&self) -> bool {
         self.rules_version >= 2
     }
+
+    /// NEXT: waves of disruptions had to be within `backoff_window`, even if a backoff delayed them.
+    pub(crate) fn counts_disruptions_across_backoff(&self) -> bool {
+        self.rules_version >= 2
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

@@ -435,7 +435,14 @@ impl<S: Scope> Reducer<'_, S> {
             return;
         }
         let created_at = executor.created_at().unwrap_or(Moment::FIRST);
-        let window = self.config.failing.backoff_window;
+        // FAIL-2: a backoff may delay each replacement beyond the window.
+        let state = self.groups.get(&executor.group);
+        let is_delayed =
+            !executor.was_healthy && state.is_some_and(|state| state.startup.backoff.is_some());
+        let window = match is_delayed && self.config.counts_disruptions_across_backoff() {
+            true => Span::NEVER,
+            false => self.config.failing.backoff_window,
+        };
         self.record_template_problem(executor, |templates, now, index| {
             templates.record_disruption(window, now, index, created_at);
         });
