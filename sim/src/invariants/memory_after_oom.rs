@@ -90,7 +90,8 @@ impl MemoryAfterOom {
             let mut has_waited = false;
             for (id, executor) in snapshot.executors() {
                 if executor.group() == group {
-                    self.required_at_create.remove(&id);
+                    // The entry stays, so that a retry is not taken for the first request.
+                    (self.required_at_create.entry(id)).and_modify(|required| *required = None);
                     has_waited |= executor.age(snapshot.now()) >= timeout;
                 }
             }
