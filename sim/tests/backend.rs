@@ -80,6 +80,12 @@ fn a_deleted_job_stays_hidden_after_an_outage() {
     assert_eq!(run_on_cloud(2615, false).violation, None);
 }
 
+/// A shutdown cannot remove the Lease, so a standby driver takes over and starts its own jobs.
+#[test]
+fn jobs_of_a_successor_are_no_leftovers() {
+    assert_eq!(run_on_cloud(1_002_947, false).violation, None);
+}
+
 #[test]
 fn a_seed_always_gives_the_same_run() {
     for run in [run, run_on_cloud] {

@@ -265,8 +265,15 @@ pub(super) fn check_converged(
 }
 
 /// Checks the jobs after `driver` has finished a shutdown whose last list was requested at `swept`.
-pub(super) fn check_shutdown(scheduler: &Scheduler, driver: u32, swept: Time) -> Result {
+/// Jobs of a later `incarnation` belong to a driver that has taken over since.
+pub(super) fn check_shutdown(
+    scheduler: &Scheduler,
+    driver: u32,
+    incarnation: u32,
+    swept: Time,
+) -> Result {
     let is_left = |job: &&ActualJob| match scheduler.profile.cloud {
+        _ if job.executor.incarnation > incarnation => false,
         // The scheduler ends a job on a silent node when that node returns.
         Some(_) if job.was_silent && job.is_stopping => false,
         Some(_) => job.state.is_none() || job.is_live() || job.may_return,

@@ -400,12 +400,12 @@ impl Simulation {
             .ground_truth()
             .processes
             .get(&self.driver_count);
-        if let Some(at) = self
-            .swept_at
-            .filter(|_| model.is_some_and(|model| model.removed_lease))
+        if let Some(at) = self.swept_at
+            && let Some(model) = model.filter(|model| model.removed_lease)
         {
             scheduler.count("complete shutdown");
-            self.report(checks::check_shutdown(&scheduler, self.driver_count, at));
+            let (driver, incarnation) = (self.driver_count, model.incarnation);
+            self.report(checks::check_shutdown(&scheduler, driver, incarnation, at));
         }
         self.report(scheduler.verdict.clone());
         RunResult {
