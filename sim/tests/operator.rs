@@ -63,6 +63,13 @@ fn a_late_report_from_an_earlier_run_keeps_no_pod() {
     assert_eq!(run(303_736, false).violation, None);
 }
 
+/// A stalled watch shows a pod without its Secret. The delete arrives after the next operator has
+/// granted that pod a task.
+#[test]
+fn a_late_delete_of_a_stranded_pod_ends_no_task() {
+    assert_eq!(run(1_004_807, false).violation, None);
+}
+
 #[test]
 fn a_seed_always_gives_the_same_run() {
     assert_eq!(run(0, true), run(0, true));

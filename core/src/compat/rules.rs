@@ -39,6 +39,11 @@ impl Config {
         self.rules_version >= 2
     }
 
+    /// SERVICE: a released worker with a pending pod was deleted unconditionally.
+    pub(crate) fn drains_pending_workers(&self) -> bool {
+        self.rules_version >= 2
+    }
+
     /// NEXT: waves of disruptions had to be within `backoff_window`, even if a backoff delayed them.
     pub(crate) fn counts_disruptions_across_backoff(&self) -> bool {
         self.rules_version >= 2

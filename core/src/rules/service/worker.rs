@@ -134,6 +134,15 @@ impl Executor {
         restart.is_some_and(|(at, workers)| now < at.after(workers.report_timeout))
     }
 
+    /// Returns whether a release under `rule` begins with a drain. A worker that seems to be pending
+    /// may have started, and only a drain ends with a delete that is conditional on the revision.
+    pub fn drains_on_release(&self, config: &Config, rule: Why) -> bool {
+        let may_have_started = rule == Why::Shrink2
+            && self.class() == Some(Class::Pending)
+            && self.policy(config).tracks_workers();
+        self.needs_drain(config) || may_have_started && config.drains_pending_workers()
+    }
+
     /// Returns from when a chosen worker is known to have no task, or `None` if it may have one.
     pub fn without_task_at(&self, config: &Config) -> Option<Time> {
         let (notified_at, rule) = (self.lifecycle.drain_notified_at()?, self.lifecycle.rule()?);

@@ -45,8 +45,8 @@ impl Reducer<'_> {
         }
     }
 
-    /// SHRINK-2: drains an executor and then deletes it. One that is neither registered nor running
-    /// is deleted immediately.
+    /// SHRINK-2: drains an executor and then deletes it. One that needs no drain is deleted
+    /// immediately.
     pub(crate) fn release(&mut self, id: ExecutorId, rule: Why, cause: Cause) {
         if let Some(early) = self.early.get_mut(&id) {
             early
@@ -58,7 +58,7 @@ impl Reducer<'_> {
             return;
         };
         match &executor.lifecycle {
-            Lifecycle::Wanted if !executor.needs_drain(self.config) => {
+            Lifecycle::Wanted if !executor.drains_on_release(self.config, rule) => {
                 self.mark_for_deletion(id, rule, cause)
             }
             Lifecycle::Wanted
@@ -250,7 +250,10 @@ impl<S: Scope> Reducer<'_, S> {
                 DeferredRequest::Release(rule, cause) => {
                     // SERVICE: a drain that was already announced continues, with its deadline.
                     match executor.worker().service.notified_at {
-                        None => Lifecycle::released(rule, cause, executor.needs_drain(self.config)),
+                        None => {
+                            let needs_drain = executor.drains_on_release(self.config, rule);
+                            Lifecycle::released(rule, cause, needs_drain)
+                        }
                         notified_at => Lifecycle::Draining {
                             rule,
                             cause,
