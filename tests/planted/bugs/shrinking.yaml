@@ -106,11 +106,11 @@ nothing-drained:
     - file: core/src/rules/shrink/mod.rs
       text: |-
         match &executor.lifecycle {
-            Lifecycle::Wanted if !executor.needs_drain
+            Lifecycle::Wanted if !executor.drains_on_release
       becomes: |-
         match &executor.lifecycle {
             _ if PLANTED => {}
-            Lifecycle::Wanted if !executor.needs_drain
+            Lifecycle::Wanted if !executor.drains_on_release
 
 drain-not-folded:
   rule: SHRINK-2
