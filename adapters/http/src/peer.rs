@@ -199,8 +199,9 @@ mod tests {
             ..unknown_peer()
         };
         assert!(peer().is_same_user());
-        // A client that has disconnected no longer has an owner.
-        drop(stream);
+        // A client that has disconnected no longer has an owner. Dropping the stream would leave it
+        // open if another test has just forked.
+        stream.shutdown(std::net::Shutdown::Both).expect("closed");
         assert!(!peer().is_same_user());
     }
 
