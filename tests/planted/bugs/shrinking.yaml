@@ -154,10 +154,10 @@ pending-kept:
   faults: [34, 49]
   edits:
     - file: core/src/rules/shrink/mod.rs
-      text: Lifecycle::Wanted if !executor.needs_drain(self.config) =>
+      text: Lifecycle::Wanted if !executor.drains_on_release(self.config, rule) =>
       becomes: |-
         Lifecycle::Wanted if PLANTED => {}
-        Lifecycle::Wanted if !executor.needs_drain(self.config) =>
+        Lifecycle::Wanted if !executor.drains_on_release(self.config, rule) =>
 
 group-forgotten:
   rule: SHRINK-4
