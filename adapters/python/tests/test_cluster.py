@@ -11,6 +11,7 @@ import threading
 import time
 from collections.abc import AsyncIterator, Callable
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import dask.config
@@ -20,6 +21,7 @@ from distributed import Adaptive, Client, KilledWorker, Worker, get_client, wait
 from distributed.core import Status
 from distributed.diagnostics.plugin import Environ, UploadDirectory
 from distributed.security import Security
+from sortedcontainers import SortedDict  # type: ignore[import-untyped]
 
 from conftest import Gate, until
 from dask_evenkeel import AsyncFleet, EvenkeelCluster, Fleet, FleetError, Notice, WorkersFailed, pending
@@ -244,6 +246,17 @@ def test_adapt_accepts_dasks_adaptive_class(make_cluster: MakeCluster) -> None:
         until(lambda: not cluster._connected() and cluster.target() == 0)
         assert cluster._fleet
         assert client.submit(sum, [1, 2]).result() == 3
+
+
+def test_workers_can_leave_while_they_are_listed() -> None:
+    class RemovesPeer:
+        def __str__(self) -> str:
+            dict.pop(workers, "b")  # a SortedDict removes an item before it removes the key from its index
+            return "1-1"
+
+    workers = SortedDict(a=SimpleNamespace(name=RemovesPeer(), address="a"), b=SimpleNamespace(name="1-2", address="b"))
+    cluster: Any = SimpleNamespace(scheduler=SimpleNamespace(workers=workers))
+    assert list(EvenkeelCluster._connected(cluster)) == ["1-1", "1-2"]
 
 
 def test_cluster_closes_with_its_scheduler(make_cluster: MakeCluster, caplog: pytest.LogCaptureFixture) -> None:

@@ -44,8 +44,10 @@ class ClusterBase(Cluster):
         return self._api
 
     def _connected(self) -> dict[str, WorkerState]:
-        workers = self.scheduler.workers.values() if self.scheduler else ()
-        return {str(worker.name): worker for worker in workers}
+        # The user's thread calls this while the scheduler's thread changes the workers. A plain dict's view is copied
+        # atomically, but a SortedDict's is not.
+        workers: list[WorkerState] = list(dict.values(self.scheduler.workers)) if self.scheduler else []
+        return {str(worker.name): worker for worker in sorted(workers, key=lambda worker: worker.address)}
 
     def _spawn(self, coroutine: Coroutine[Any, Any, Any]) -> None:
         task = asyncio.ensure_future(coroutine)
