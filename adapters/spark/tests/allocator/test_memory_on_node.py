@@ -5,6 +5,7 @@
 bench/compare_memory.py describes the jobs and the environment.
 """
 
+import re
 import unittest
 
 from bench.compare_memory import run_job
@@ -52,9 +53,14 @@ class OversizedTask(skips.TestCase):
     def test_task_above_the_maximum_fails_the_job(self):
         outcome = run_job("too-large", "resize")
         self.assertFalse(outcome.has_succeeded)
-        # Each kill also loses shuffle files, so Spark may run out of stage attempts first. Its error then names only a failed fetch.
+        # Each kill also loses shuffle files, which restarts the task's attempts. The placement of the tasks therefore decides which
+        # of Spark's limits ends the job: that on executor failures, on task failures or on stage attempts.
         limit = r"spark.evenkeel.executor.maxMemory \(2048m\) allows no larger"
-        self.assertRegex(outcome.log, f"Job aborted due to stage failure: .*({limit}|has failed the maximum allowable number of times)")
+        if exceeded := re.search(r"Max number of executor failures \((\d+)\) reached", outcome.log):
+            lost_at_maximum = set(re.findall(rf"executor (\d+) ran out of memory at 2048m, and {limit}", outcome.log))
+            self.assertGreater(len(lost_at_maximum), int(exceeded[1]), "a loss below the maximum must not count")
+        else:
+            self.assertRegex(outcome.log, f"Job aborted due to stage failure: .*({limit}|has failed the maximum allowable number of times)")
         self.assertRegex(outcome.log, f"summary: the largest size was too small: .*{limit}")
 
 
