@@ -4,6 +4,8 @@
 source .ci/lib/common.sh
 
 # The tool must be able to read the toolchain's rustdoc JSON, so a newer Rust may need a newer version.
-cargo install --locked --debug --root target/tools cargo-semver-checks --version 0.51.0
+# Its debug profile optimizes all dependencies, which takes longer than it saves in one check.
+cargo install --locked --debug --config 'profile.dev.package."*".opt-level=0' --config profile.dev.debug=false \
+  --root target/tools cargo-semver-checks --version 0.51.0
 export PATH=$PWD/target/tools/bin:$PATH
 cargo semver-checks --baseline-rev d55fe944 --release-type minor --all-features --package evenkeel-core --package evenkeel-api
