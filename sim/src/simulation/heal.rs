@@ -11,7 +11,7 @@ use evenkeel::{
     api::labels,
     core::{
         Controller, Group, Name, Span, Time,
-        input::{ContainerView, DesiredChange, KillReason, Shutdown},
+        input::{ContainerView, DesiredChange, KillReason, Phase, Shutdown},
         observed::{Input, PodView},
         plan::Unmet,
     },
@@ -137,13 +137,24 @@ impl Simulation {
                     || self.changed_groups.contains(group);
                 has_cause && group_config.roll.wait_for_ready
             });
-            let is_running = view.main == Some(ContainerView::Running) && view.deleting.is_none();
-            may_roll && is_running && !view.ready
+            let is_running = view.main == Some(ContainerView::Running)
+                || self.is_restarting_without_sidecar(view);
+            may_roll && is_running && view.deleting.is_none() && !view.ready
         };
         views.retain(blocks_rollout);
         for view in views {
             self.try_world(|world| world.delete_as_other_client(&view.name));
         }
+    }
+
+    /// Returns whether the main container is about to restart in a pod whose sidecar has exited.
+    /// Without the restart, a pod with only terminated containers would not be Running.
+    fn is_restarting_without_sidecar(&self, view: &PodView) -> bool {
+        view.phase == Phase::Running
+            && self.world.pod(&view.name).is_some_and(|pod| {
+                let containers = &pod.status.container_statuses;
+                containers.len() > 1 && containers.iter().all(|it| it.state.terminated.is_some())
+            })
     }
 
     /// Kills the executors that were falsely reported as registered and are not running.
