@@ -1,9 +1,19 @@
 #!/usr/bin/env bash
-# Type checks for other builds: the library with each feature alone, the command and its tests for macOS, and the library for
-# Windows. Nothing is linked or run. Also builds the API documentation, and compares the OpenAPI document with the handlers.
+# Type checks for other builds: the workspace with the oldest supported Rust, the library with each feature alone, the command
+# and its tests for macOS, and the library for Windows. Nothing is linked or run. Also builds the API documentation, and compares
+# the OpenAPI document with the handlers.
 source .ci/lib/common.sh
 
 JOBS=1 .ci/run rustdoc openapi
+
+# Clippy finds library functions that are newer than `rust-version`, but not changes to the language.
+check_oldest_rust() (
+  version=$(sed -n 's/^rust-version = "\(.*\)"$/\1/p' Cargo.toml)
+  install_tool rustc "rust=$version"
+  [[ $(rustc --version) = "rustc $version."* ]] || { echo "install micromamba, or Rust $version" >&2 && exit 1; }
+  cargo check --locked --workspace --all-targets --target-dir target/oldest-rust
+)
+check_oldest_rust
 
 # check_feature FEATURE: with that feature alone, the library has no warning or broken link, and has the released API.
 check_feature() {

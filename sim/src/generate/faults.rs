@@ -277,7 +277,8 @@ fn cluster_fault(rng: &mut Generator, kind: Kind, size: Size, case: &TestCase) -
         Kind::Unschedulable => Event::Unschedulable(long(rng)),
         // The template has 1 GiB.
         Kind::MemoryCeiling => {
-            let event = rng.choose(&[Event::LimitRange, Event::LargestPod]);
+            let events: [fn(u64) -> Event; 2] = [Event::LimitRange, Event::LargestPod];
+            let event = rng.choose(&events);
             event(rng.choose(&[1 << 30, 5 << 28, 2 << 30]))
         }
         Kind::MemoryQuota => {
