@@ -123,7 +123,10 @@ pub(super) fn generate_rollout_limits(rng: &mut Generator, config: &mut Config) 
         roll.progress_timeout =
             rng.choose(&[Some(Span::seconds(60)), Some(Span::seconds(600)), None]);
         if rng.percent(35) {
-            roll.max_unavailable = rng.choose(&[1, 1, 2, 1000]);
+            // Each period replaces up to `max_unavailable` executors. If the ramp could not create
+            // them within the period, the config would ask for a rollout that never ends.
+            let largest = if roll.every.is_some() { 8 } else { 1000 };
+            roll.max_unavailable = rng.choose(&[1, 1, 2, largest]);
             // Executors on a fallback, and those of a gang at its minimum, are only replaced by a
             // surge.
             if rng.percent(40) && !group.replace_fallbacks && group.minimum.is_none() {
