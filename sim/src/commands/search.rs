@@ -4,7 +4,7 @@ use super::progress::{self, ProgressLine};
 use evenkeel_sim::{
     coverage::{Coverage, Rule},
     generate::{Mix, Size},
-    search::{Failure, Progress, Search, SearchResult, play_recorded},
+    search::{Failure, Progress, Search, SearchResult, play_recorded, shrink},
     test_case::{ExpectedViolation, Kind},
     timeline,
 };
@@ -108,7 +108,8 @@ impl Args {
             size: self.size,
             mix,
             oracle: !self.no_oracle,
-            shrink: self.shrink,
+            // `shrink_failure` does this, so that the violation is visible in the meantime.
+            shrink: 0,
         };
         match self.search(&search) {
             Ok(code) => code,
@@ -126,9 +127,12 @@ impl Args {
         super::on_ctrl_c(move || stop.stop.swap(true, Ordering::Relaxed));
         let progress_line = show_progress(&progress, self.seeds.end - self.seeds.start);
         let start = Instant::now();
-        let result = search.run(&progress);
+        let mut result = search.run(&progress);
         let elapsed = start.elapsed();
         drop(progress_line);
+        if let Some(failure) = &mut result.failure {
+            self.shrink_failure(failure, &progress);
+        }
         let stopped = progress.stop.load(Ordering::Relaxed);
         let mut out = io::BufWriter::new(io::stdout().lock());
         if let Some(failure) = &result.failure {
@@ -151,6 +155,17 @@ impl Args {
             (None, true) => ExitCode::from(130),
             (None, false) => ExitCode::SUCCESS,
         })
+    }
+
+    /// Shrinks the failing test case, which can take hours if it is large.
+    fn shrink_failure(&self, failure: &mut Failure, progress: &Progress) {
+        let (seed, invariant) = (failure.seed, failure.violation.invariant);
+        let _progress_line = progress::show(move || {
+            format!("seed {seed} violates {invariant}; shrinking (Ctrl-C keeps the result so far)")
+        });
+        let stop = || progress.stop.load(Ordering::Relaxed);
+        (failure.case, failure.violation) =
+            shrink(&failure.case, &failure.violation, self.shrink, stop);
     }
 
     fn write_test_case(&self, failure: &Failure) -> io::Result<()> {

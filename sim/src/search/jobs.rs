@@ -143,12 +143,7 @@ impl Search {
         let failure = failure.into_inner().unwrap_or_default();
         summary.failure = failure.map(|(seed, case, violation)| {
             let stop = || progress.stop.load(Ordering::Relaxed);
-            let (case, violation) = match violation.invariant {
-                // L5 failures cannot be shrunk: the oracle compares two runs, but shrinking only
-                // performs one.
-                "L5" => (case, violation),
-                _ => shrink(&case, &violation, self.shrink, stop),
-            };
+            let (case, violation) = shrink(&case, &violation, self.shrink, stop);
             Failure {
                 seed,
                 case,

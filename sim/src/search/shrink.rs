@@ -18,6 +18,10 @@ pub fn shrink(
     max_runs: u32,
     mut should_stop: impl FnMut() -> bool,
 ) -> (TestCase, Violation) {
+    // L5 failures cannot be shrunk: the oracle compares two runs, but shrinking only performs one.
+    if violation.invariant == "L5" {
+        return (case.clone(), violation.clone());
+    }
     let mut best = Shrinker {
         case: case.clone(),
         violation: violation.clone(),
