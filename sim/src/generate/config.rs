@@ -39,6 +39,8 @@ pub(super) fn generate(
         // Over three days, renewing and relisting every minute would dominate the run time.
         config.living.lease_duration = Span::seconds(300);
         config.seeing.relist_every = Some(Span::seconds(300));
+        // So would replacing executors that fail to start, without a backoff and for days.
+        config.failing.backoff_after = config.failing.backoff_after.min(5);
     }
     for name in groups {
         let group = generate_group_config(rng, size);
