@@ -24,7 +24,7 @@ pub struct Harness {
 /// Returns the baseline config. Each test changes only the settings that it is about.
 fn config() -> Config {
     let json = r#"{
-        "rules_version": 2, "seed": 7, "jitter": false, "engine": "registering",
+        "rules_version": 3, "seed": 7, "jitter": false, "engine": "registering",
         "seeing": {"watch_silence": 90000, "relist_every": 300000, "check_all_containers": false},
         "growing": {"ramp": "governed", "max_in_flight": 8, "request_timeout": 30000},
         "shrinking": {"pending_protection": 0, "drain_timeout": 300000},
