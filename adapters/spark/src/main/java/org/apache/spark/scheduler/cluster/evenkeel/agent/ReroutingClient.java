@@ -85,7 +85,10 @@ final class ReroutingClient extends BlockStoreClient {
     addressed.send(moves.contains(executor) ? addressed.reroute(List.of(blocks)) : List.of(blocks));
   }
 
-  /** One request of a task, which may be split over several executors. */
+  /**
+   * One request of a task, which may be split over several executors. The listener gets one result
+   * for each block, because Spark's reader only counts its results.
+   */
   private final class Fetch {
     private final BlockFetchingListener listener;
     private final DownloadFileManager files;
@@ -100,19 +103,23 @@ final class ReroutingClient extends BlockStoreClient {
     }
 
     void succeed(String block, ManagedBuffer data) {
-      close(block);
-      listener.onBlockFetchSuccess(block, data);
+      if (close(block)) {
+        listener.onBlockFetchSuccess(block, data);
+      }
     }
 
     void fail(String block, Throwable error) {
-      close(block);
-      listener.onBlockFetchFailure(block, error);
+      if (close(block)) {
+        listener.onBlockFetchFailure(block, error);
+      }
     }
 
-    private void close(String block) {
-      if (open.remove(block)) {
+    private boolean close(String block) {
+      boolean wasOpen = open.remove(block);
+      if (wasOpen) {
         moves.end(version);
       }
+      return wasOpen;
     }
   }
 
@@ -122,6 +129,9 @@ final class ReroutingClient extends BlockStoreClient {
     private final String host;
     private final int port;
     private final String executor;
+
+    /** The blocks with a result. Without retries, Spark's client can report a block many times. */
+    private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
     /** The blocks that wait for a lookup. Many usually fail at once, and share one. */
     private Map<String, Throwable> failed = new LinkedHashMap<>();
@@ -182,11 +192,15 @@ final class ReroutingClient extends BlockStoreClient {
 
     @Override
     public void onBlockFetchSuccess(String block, ManagedBuffer data) {
+      reported.add(block);
       fetch.succeed(block, data);
     }
 
     @Override
     public void onBlockFetchFailure(String block, Throwable error) {
+      if (!reported.add(block)) {
+        return;
+      }
       if (error instanceof OutOfMemoryError) {
         fetch.fail(block, error); // Spark repeats the fetch when Netty has memory again.
         return;

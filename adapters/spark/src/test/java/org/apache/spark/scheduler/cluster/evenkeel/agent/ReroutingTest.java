@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -49,7 +50,12 @@ final class ReroutingTest {
     Runnable afterLookup = () -> {};
 
     Throwable error = new IOException("connection refused");
+
+    /** How often the client reports each result. */
+    int reports = 1;
+
     int lookups;
+    int failures;
     int sentToGone;
 
     void fetch(String executor, String... blocks) {
@@ -77,15 +83,17 @@ final class ReroutingTest {
         DownloadFileManager files) {
       sent.add(executor + List.of(blocks));
       for (String block : blocks) {
-        inFlight.add(
-            () -> {
-              if (gone.contains(executor)) {
-                sentToGone++;
-                listener.onBlockFetchFailure(block, error);
-              } else {
-                listener.onBlockFetchSuccess(block, null);
-              }
-            });
+        inFlight.addAll(
+            Collections.nCopies(
+                reports,
+                () -> {
+                  if (gone.contains(executor)) {
+                    sentToGone++;
+                    listener.onBlockFetchFailure(block, error);
+                  } else {
+                    listener.onBlockFetchSuccess(block, null);
+                  }
+                }));
       }
     }
 
@@ -114,6 +122,7 @@ final class ReroutingTest {
 
     @Override
     public void onBlockFetchFailure(String block, Throwable cause) {
+      failures++;
       failed.put(block, cause);
     }
 
@@ -158,6 +167,26 @@ final class ReroutingTest {
     assertEquals(List.of("moved"), cluster.fetched);
     assertEquals(Map.of("stayed", cluster.error, "lost", cluster.error), cluster.failed);
     assertEquals(1, cluster.lookups);
+  }
+
+  @Test
+  void eachBlockHasOneResultAlthoughSparkRepeatsItsReports() {
+    for (int seed = 0; seed < 200; seed++) {
+      Random random = new Random(seed);
+      Cluster repeating = new Cluster();
+      repeating.reports = 3;
+      repeating.locations.putAll(Map.of("a", "2", "b", "3"));
+      repeating.fetch("1", "a", "b", "lost");
+      for (int untilExit = random.nextInt(4); !repeating.inFlight.isEmpty(); untilExit--) {
+        if (untilExit == 0) {
+          repeating.gone.add("1");
+        }
+        repeating.inFlight.remove(random.nextInt(repeating.inFlight.size())).run();
+      }
+      assertTrue(repeating.fetched.containsAll(List.of("a", "b")), "seed " + seed);
+      assertEquals(3, repeating.fetched.size() + repeating.failures, "seed " + seed);
+      assertEquals(Set.copyOf(repeating.sent).size(), repeating.sent.size(), "seed " + seed);
+    }
   }
 
   @Test
