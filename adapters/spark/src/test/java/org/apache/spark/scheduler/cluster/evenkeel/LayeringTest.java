@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the allocator and the masters share only the package {@code common}. */
+/** Tests that the allocator and the masters share only {@code common} and {@code internals}. */
 final class LayeringTest {
   private static final String PACKAGE = LayeringTest.class.getPackageName();
   private static final Path SOURCES = Path.of("src/main/java", PACKAGE.split("\\."));
@@ -22,18 +22,19 @@ final class LayeringTest {
   @Test
   void commonCodeUsesNeitherProduct() throws IOException {
     assertUsesOnly(SOURCES.resolve("common"), "common");
+    assertUsesOnly(SOURCES.resolve("internals"), "common", "internals");
   }
 
   @Test
   void theAllocatorDoesNotUseTheMasters() throws IOException {
-    assertUsesOnly(SOURCES.resolve("allocator"), "agent", "allocator", "common");
+    assertUsesOnly(SOURCES.resolve("allocator"), "agent", "allocator", "common", "internals");
     assertUsesOnly(SOURCES.resolve("agent"), "agent", "common");
     assertUsesOnly(Path.of("src/main/java/dev/evenkeel/spark"), "allocator", "common");
   }
 
   @Test
   void theMastersDoNotUseTheAllocator() throws IOException {
-    assertUsesOnly(SOURCES.resolve("master"), "master", "common");
+    assertUsesOnly(SOURCES.resolve("master"), "master", "common", "internals");
     assertUsesOnly(SOURCES, "master", "common");
   }
 
@@ -46,6 +47,7 @@ final class LayeringTest {
               "agent",
               "allocator",
               "common",
+              "internals",
               "master",
               "EvenkeelClusterManager.java",
               "Standby.java"),

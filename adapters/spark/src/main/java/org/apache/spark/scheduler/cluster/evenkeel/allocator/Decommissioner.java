@@ -27,6 +27,7 @@ import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Timer;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.LocationBroadcasts;
 import org.apache.spark.scheduler.cluster.k8s.KubernetesClusterSchedulerBackend;
 import org.apache.spark.storage.BlockManagerId;
 import org.slf4j.Logger;
@@ -189,6 +190,11 @@ final class Decommissioner implements TaskResults.Handler {
     return !TaskResults.allowsRetry(tasks) || errors.stream().noneMatch(error -> error.is(STORAGE_ERROR))
         ? null
         : TaskResults.lostWithExecutor(task, "Evenkeel: the executor is leaving, and stores no more blocks");
+  }
+
+  @Override
+  public TaskFailedReason replaceResult(TaskInfo task) {
+    return abortable.reasonFor(task);
   }
 
   /** Returns whether a task of a disrupted executor may run again. Spark repeats each task that is lost, even if it forbids retries. */
@@ -355,7 +361,7 @@ final class Decommissioner implements TaskResults.Handler {
         abortable.abort(abortable.checkpoints(executor.id), "no other could take the task's checkpoint");
         break;
       case ABORT_BROADCASTS:
-        abortable.abort(abortable.broadcasts(executor.id), "the task's broadcast could time out");
+        abortable.abandon(abortable.broadcasts(executor.id), "the task's broadcast could time out");
         break;
       case MIGRATE:
         LOG.info("Executor {} starts to migrate {}", executor.id, Summary.count(executor.state.blocks(), "block"));

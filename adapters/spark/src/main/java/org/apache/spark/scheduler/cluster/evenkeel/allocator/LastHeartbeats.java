@@ -3,10 +3,10 @@ package org.apache.spark.scheduler.cluster.evenkeel.allocator;
 import java.util.function.Predicate;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
-import org.apache.spark.rpc.RpcAddress;
 import org.apache.spark.rpc.RpcEndpointRef;
 import org.apache.spark.rpc.RpcTimeout;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.ForwardingEndpointRef;
 import org.apache.spark.storage.BlockManagerMaster;
 import org.apache.spark.storage.BlockManagerMessages.BlockManagerHeartbeat;
 import org.apache.spark.util.ThreadUtils;
@@ -19,15 +19,13 @@ import scala.reflect.ClassTag;
  * would ask it to register again and then refuse that, which ends the executor with an error.
  */
 @SuppressWarnings("serial") // The reference never leaves the driver.
-final class LastHeartbeats extends RpcEndpointRef {
+final class LastHeartbeats extends ForwardingEndpointRef {
   private static final Logger LOG = Loggers.of(LastHeartbeats.class);
 
-  private final RpcEndpointRef endpoint;
   private final Predicate<String> isUnregistered;
 
   LastHeartbeats(SparkConf conf, RpcEndpointRef endpoint, Predicate<String> isUnregistered) {
-    super(conf);
-    this.endpoint = endpoint;
+    super(conf, endpoint);
     this.isUnregistered = isUnregistered;
   }
 
@@ -55,20 +53,5 @@ final class LastHeartbeats extends RpcEndpointRef {
     return reply.map(
         isKnown -> isUnregistered.test(executor) ? (T) Boolean.TRUE : isKnown,
         ThreadUtils.sameThread());
-  }
-
-  @Override
-  public void send(Object message) {
-    endpoint.send(message);
-  }
-
-  @Override
-  public RpcAddress address() {
-    return endpoint.address();
-  }
-
-  @Override
-  public String name() {
-    return endpoint.name();
   }
 }

@@ -62,6 +62,9 @@ final class Links extends ClassVisitor {
 
   @Override
   public MethodVisitor visitMethod(int access, String method, String type, String signature, String[] exceptions) {
+    if ((access & Opcodes.ACC_DEPRECATED) != 0) {
+      return null; // The compiler rejects each call of such a method.
+    }
     return new MethodVisitor(Opcodes.ASM9) {
       @Override
       public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {

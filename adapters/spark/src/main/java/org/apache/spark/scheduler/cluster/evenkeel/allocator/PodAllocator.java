@@ -33,6 +33,7 @@ import org.apache.spark.scheduler.cluster.evenkeel.common.FleetManager;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.MigrationGuards;
 import org.apache.spark.scheduler.cluster.k8s.KubernetesClusterSchedulerBackend;
 import org.apache.spark.scheduler.cluster.k8s.KubernetesExecutorBuilder;
 import org.slf4j.Logger;
@@ -81,6 +82,7 @@ public final class PodAllocator {
       Option<Pod> driverPod) throws SparkException, IOException, InterruptedException, ReflectiveOperationException {
     OptionChecks.validate(conf);
     OptionChecks.apply(conf, OptionChecks::problem).forEach(LOG::warn);
+    MigrationGuards.install(conf);
     migratesOnItsOwn = DecommissionSetup.migratesOnItsOwn(conf);
     DecommissionSetup.configureDriver(conf);
     ResizePlugins.checkAbsent(conf);

@@ -32,6 +32,11 @@ final class TaskResults extends TaskResultGetter {
     TaskFailedReason onFailed(TaskSetManager tasks, TaskInfo task, ExceptionFailure failure, List<TaskError> errors);
 
     default void onSucceeded(TaskSetManager tasks, TaskInfo task) {}
+
+    /** Returns the reason to report for a task that has ended, whatever its result is, or null to leave the result as it is. */
+    default TaskFailedReason replaceResult(TaskInfo task) {
+      return null;
+    }
   }
 
   private static final Logger LOG = Loggers.of(TaskResults.class);
@@ -54,6 +59,9 @@ final class TaskResults extends TaskResultGetter {
 
   @Override
   public void enqueueSuccessfulTask(TaskSetManager tasks, long taskId, ByteBuffer data) {
+    if (replaceResult(tasks, taskId)) {
+      return;
+    }
     super.enqueueSuccessfulTask(tasks, taskId, data);
     try {
       handlers.forEach(handler -> handler.onSucceeded(tasks, tasks.taskInfos().apply(taskId)));
@@ -64,6 +72,9 @@ final class TaskResults extends TaskResultGetter {
 
   @Override
   public void enqueueFailedTask(TaskSetManager tasks, long taskId, Enumeration.Value state, ByteBuffer data) {
+    if (replaceResult(tasks, taskId)) {
+      return;
+    }
     try {
       // The caller holds the scheduler lock, so deserialize on another thread, as Spark does.
       getTaskResultExecutor().execute(() -> {
@@ -74,6 +85,18 @@ final class TaskResults extends TaskResultGetter {
     } catch (RejectedExecutionException e) {
       super.enqueueFailedTask(tasks, taskId, state, data);
     }
+  }
+
+  /** Returns whether a handler has replaced the result. */
+  private boolean replaceResult(TaskSetManager tasks, long taskId) {
+    for (Handler handler : handlers) {
+      TaskFailedReason reason = handler.replaceResult(tasks.taskInfos().apply(taskId));
+      if (reason != null) {
+        scheduler.handleFailedTask(tasks, taskId, TaskState.FAILED(), reason);
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns false if Spark has to handle the failure itself. */

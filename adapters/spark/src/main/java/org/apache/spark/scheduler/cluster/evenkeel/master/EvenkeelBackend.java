@@ -27,6 +27,7 @@ import org.apache.spark.scheduler.cluster.evenkeel.common.Groups.Group;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Settings;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.MigrationGuards;
 import org.slf4j.Logger;
 import scala.Function1;
 import scala.Option;
@@ -76,6 +77,7 @@ public final class EvenkeelBackend extends CoarseGrainedSchedulerBackend {
     super.start();
     // Unlike the allocator, a master accepts unknown settings, as version 0.1.0 did.
     Settings.unknown(conf()).forEach(key -> LOG.warn("Ignoring the unknown setting {}", key));
+    MigrationGuards.install(conf());
     try {
       Path dir = FleetManager.createDir();
       String binary = Binary.find(conf());

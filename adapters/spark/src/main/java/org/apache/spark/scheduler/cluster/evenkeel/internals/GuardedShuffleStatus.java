@@ -1,0 +1,128 @@
+package org.apache.spark.scheduler.cluster.evenkeel.internals;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.locks.Lock;
+import java.util.stream.Collectors;
+import org.apache.spark.ShuffleStatus;
+import org.apache.spark.scheduler.MapStatus;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
+import org.apache.spark.storage.BlockManagerId;
+import org.objenesis.ObjenesisHelper;
+import scala.Function1;
+
+/**
+ * The driver's record of one shuffle, which distinguishes lost map outputs from discarded ones.
+ *
+ * <p>Spark keeps both kinds in one array, and registers any of them again when its file arrives on
+ * another executor. That is right only for an output that was lost with its executor. The discarded
+ * ones must stay in the array, because Spark compares their checksums with those of the next
+ * attempt.
+ */
+final class GuardedShuffleStatus extends ShuffleStatus {
+  /** Both methods are called with the shuffle's lock. */
+  interface Listener {
+    void onDiscarded();
+
+    void onIgnored(int shuffle, long mapId);
+  }
+
+  private int shuffle;
+  private Listener listener;
+
+  /** Spark's own lock, so that no migration comes between a removal and its record. */
+  private Lock lock;
+
+  private Set<Long> discardedIds;
+  private boolean isRemovingLostOutputs;
+
+  /**
+   * @deprecated The parameters of Spark's constructor depend on its version. Use {@link #replace}.
+   */
+  @Deprecated
+  private GuardedShuffleStatus() {
+    super(0, 0);
+  }
+
+  /** Takes over the state of {@code original}, which must not be used afterward. */
+  static ShuffleStatus replace(int shuffle, ShuffleStatus original, Listener listener) {
+    if (original.getClass() != ShuffleStatus.class) {
+      throw new IllegalStateException("unknown class " + original.getClass().getName());
+    }
+    GuardedShuffleStatus guarded = ObjenesisHelper.newInstance(GuardedShuffleStatus.class);
+    try {
+      for (Field field : ShuffleStatus.class.getDeclaredFields()) {
+        if (!Modifier.isStatic(field.getModifiers())) {
+          field.setAccessible(true);
+          field.set(guarded, field.get(original));
+        }
+      }
+      guarded.lock = (Lock) Scala.getField(original, "writeLock");
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(e);
+    }
+    guarded.shuffle = shuffle;
+    guarded.listener = listener;
+    guarded.discardedIds = Set.of();
+    return guarded;
+  }
+
+  @Override
+  public void removeOutputsOnExecutor(String executor) {
+    removeLostOutputs(() -> super.removeOutputsOnExecutor(executor));
+  }
+
+  @Override
+  public void removeOutputsOnHost(String host) {
+    removeLostOutputs(() -> super.removeOutputsOnHost(host));
+  }
+
+  private void removeLostOutputs(Runnable removal) {
+    lock.lock();
+    try {
+      isRemovingLostOutputs = true;
+      removal.run();
+    } finally {
+      isRemovingLostOutputs = false;
+      lock.unlock();
+    }
+  }
+
+  /** A removal for any reason but a loss also discards the outputs that were lost before it. */
+  @Override
+  public void removeOutputsByFilter(Function1<BlockManagerId, Object> filter) {
+    lock.lock();
+    try {
+      super.removeOutputsByFilter(filter);
+      if (!isRemovingLostOutputs) {
+        discardedIds =
+            Arrays.stream(mapStatusesDeleted())
+                .filter(Objects::nonNull)
+                .map(MapStatus::mapId)
+                .collect(Collectors.toSet());
+        if (!discardedIds.isEmpty()) {
+          listener.onDiscarded();
+        }
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @Override
+  public void updateMapOutput(long mapId, BlockManagerId location) {
+    lock.lock();
+    try {
+      if (discardedIds.contains(mapId)) {
+        listener.onIgnored(shuffle, mapId);
+      } else {
+        super.updateMapOutput(mapId, location);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+}
