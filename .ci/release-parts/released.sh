@@ -24,10 +24,11 @@ targets+=(--test conformance --test lives --example engine_test --example fake_c
 paths=(adapters/{tests,examples} core/tests examples/wordcount sim/examples tests/conformance/{src,tests})
 check_release 93575a1c
 check_release d55fe944
+check_release e61517d2
 
 # The operator adopts the pods that the released one has created.
 .ci/run assets
-for commit in 93575a1c d55fe944; do
+for commit in 93575a1c d55fe944 e61517d2; do
   git -C "$copy" checkout -q --force "$commit"
   (cd "$copy" && cargo build --locked --package evenkeel-cli)
   EVENKEEL_RELEASED_BIN=$copy/target/debug/evenkeel cargo test --locked -p evenkeel-tests --test operator -- --ignored upgrade

@@ -8,4 +8,4 @@ source .ci/lib/common.sh
 cargo install --locked --debug --config 'profile.dev.package."*".opt-level=0' --config profile.dev.debug=false \
   --root target/tools cargo-semver-checks --version 0.51.0
 export PATH=$PWD/target/tools/bin:$PATH
-cargo semver-checks --baseline-rev d55fe944 --release-type minor --all-features --package evenkeel-core --package evenkeel-api
+cargo semver-checks --baseline-rev e61517d2 --release-type minor --all-features --package evenkeel-core --package evenkeel-api
