@@ -41,6 +41,9 @@ pub mod controller;
 pub mod defaults;
 pub mod details;
 #[doc(hidden)]
+pub mod display;
+mod duration;
+#[doc(hidden)]
 #[deprecated = "use `observed`"]
 #[path = "compat/encoded.rs"]
 pub mod encoded;
@@ -58,6 +61,7 @@ mod rules;
 pub mod service;
 mod snapshot;
 pub mod types;
+mod validate;
 pub mod work;
 
 /// The earlier name of [`types`].
@@ -74,6 +78,7 @@ pub use reconcile::{Desired, reconcile};
 pub use rules::cost::Spent;
 pub use snapshot::{Change, ExecutorState, Snapshot};
 pub use types::{ActionId, ExecutorId, Group, Name, RequestId, Revision, Span, Time, Uid};
+pub use validate::ConfigError;
 
 /// Returns whether a field has its default value, so that flight records can omit it.
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {

@@ -380,9 +380,7 @@ fn normalize(text: &str, pod: &str) -> String {
 /// safe to print on a terminal.
 #[must_use]
 pub fn one_line(text: &str) -> String {
-    let words = text.split(|c: char| c.is_whitespace() || c.is_control());
-    let words: Vec<_> = words.filter(|word| !word.is_empty()).collect();
-    words.join(" ")
+    evenkeel_core::display::one_line(text)
 }
 
 fn truncate(text: &str) -> String {

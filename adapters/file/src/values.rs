@@ -121,15 +121,7 @@ impl Duration {
 
 impl fmt::Display for Duration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.0 == Span::NEVER {
-            return f.write_str("never");
-        }
-        let millis = self.0.0;
-        let fits = |(unit_millis, _): &(u64, &str)| {
-            millis >= *unit_millis && millis.is_multiple_of(*unit_millis)
-        };
-        let (unit_millis, unit) = Self::UNITS.into_iter().find(fits).unwrap_or((1000, "s"));
-        write!(f, "{}{unit}", millis / unit_millis)
+        self.0.fmt(f)
     }
 }
 

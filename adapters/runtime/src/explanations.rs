@@ -398,21 +398,7 @@ pub const fn finding(finding: &Finding) -> (&'static str, &'static str) {
 /// Explains why an executor is created, removed or changed under the given rule.
 #[must_use]
 pub const fn rule(why: Why) -> &'static str {
-    match why {
-        Why::Grow1 => "the group is below its target",
-        Why::Grow6 => "it did not start or register in time",
-        Why::Shrink1 => "the group is above its target, and it is not running yet",
-        Why::Shrink2 => "the engine requested it",
-        Why::Shrink4 => "its group was removed, or the fleet is suspended",
-        Why::End1 => "it is terminating, and has not been drained yet",
-        Why::End2 => "it has finished",
-        Why::Live4 => "the fleet is shutting down",
-        Why::See3 => "it does not belong to any executor",
-        Why::Roll => "it is being replaced by a newer executor",
-        Why::Claim => "an executor needs a claim, or a claim is no longer needed",
-        Why::Size => "its memory has to change",
-        Why::Spot => "it is about to be disrupted",
-    }
+    evenkeel_core::display::rule(why)
 }
 
 /// Returns all reasons and all findings, each as its JSON name with its explanation and remedy.

@@ -5,11 +5,10 @@ use crate::{
     explanations,
     status::{GroupView, ReasonView},
 };
-use evenkeel_api::waits::{of_refusal, one_line};
+use evenkeel_api::waits::of_refusal;
 use evenkeel_core::{
     Details, Group, Span, Status,
     details::Reason,
-    ends,
     input::{self, Failure},
     observed::{Outcome, Refusal},
     output::{Action, Cause, Notice},
@@ -17,103 +16,26 @@ use evenkeel_core::{
 };
 use std::collections::BTreeMap;
 
+pub use evenkeel_core::display::{end, span};
+
 /// Formats a notice.
 pub fn notice(notice: &Notice) -> String {
-    match notice {
-        Notice::Started {
-            executor,
-            group,
-            node,
-            adopted,
-            ..
-        } => {
-            let how = if *adopted { "adopted" } else { "started" };
-            let on = node
-                .as_ref()
-                .map_or(String::new(), |node| format!(" on {node}"));
-            format!("{how} {executor} ({group}){on}")
-        }
-        Notice::Drain { executor, why, .. } => {
-            format!("draining {executor}: {}", explanations::rule(*why))
-        }
-        Notice::Refuse { executor } => format!("refused {executor}"),
-        Notice::Lost {
-            executor,
-            cause,
-            evidence,
-        } => {
-            // A failed program prints its error last, so keep the end of its output. For other
-            // messages, keep the start.
-            let truncate = match cause {
-                Cause::AppFailed { .. } => end,
-                _ => truncate_end,
-            };
-            let meaning = || match cause {
-                Cause::StartFailed { .. } => {
-                    ends::of(cause, evidence).filter(|row| !row.is_plain())
-                }
-                _ => None,
-            };
-            let detail = evidence.message.as_deref();
-            let detail = detail.or_else(|| Some(meaning()?.explanation()));
-            let detail = detail.map(|text| format!(": {}", truncate(text)));
-            format!(
-                "lost {executor}: {}{}",
-                self::cause(cause),
-                detail.unwrap_or_default()
-            )
-        }
-        Notice::Raised(found) => format!("finding: {}", finding(found)),
-        Notice::Cleared(found) => format!("resolved: {}", finding(found)),
-        Notice::Backoff { group, until } => match until {
-            Some(at) => format!(
-                "group {group} is backing off, next attempt at {}",
-                span(Span(at.0))
-            ),
-            None => format!("group {group} is no longer backing off"),
-        },
-        Notice::Halted => {
-            "halted: the failure budget is exhausted, no more executors are created".to_owned()
-        }
-    }
+    notice.to_string()
 }
 
 /// Formats the cause of an executor's termination.
 pub fn cause(cause: &Cause) -> String {
-    match cause {
-        Cause::AppFailed {
-            exit_code: Some(code),
-        } => format!("app_failed, exit code {code}"),
-        Cause::StartFailed { reason }
-        | Cause::CreateRejected { reason }
-        | Cause::Unhealthy { reason } => format!("{}, {reason}", cause.name()),
-        other => other.name().to_owned(),
-    }
+    cause.to_string()
 }
 
 /// Formats an action that is being sent.
 pub fn action(action: &Action) -> String {
-    match action {
-        Action::Create {
-            executor,
-            group,
-            claims,
-            ..
-        } => match claims.join(", ") {
-            none if none.is_empty() => format!("create {executor} ({group})"),
-            claims => format!("create {executor} ({group}) with {claims}"),
-        },
-        Action::Delete { executor, uid, .. } => match uid {
-            Some(_) => format!("delete {executor}"),
-            None => format!("delete {executor} by name"),
-        },
-        Action::Resize {
-            executor, memory, ..
-        } => format!("resize {executor} to {} MiB of memory", memory >> 20),
-        Action::CreateClaim { name, .. } => format!("create claim {name}"),
-        Action::DeleteClaim { name } => format!("delete claim {name}"),
-        Action::MarkFinished { executor, .. } => format!("label {executor} as finished"),
-    }
+    action.to_string()
+}
+
+/// Formats a finding.
+pub fn finding(finding: &Finding) -> String {
+    finding.to_string()
 }
 
 /// Describes an unsuccessful outcome. Returns `None` for a successful one.
@@ -162,39 +84,6 @@ fn refusal(refusal: &Refusal) -> String {
 /// Describes why a request failed.
 pub fn failure(failure: &Failure) -> String {
     failure.to_string()
-}
-
-/// Formats a finding.
-pub fn finding(finding: &Finding) -> String {
-    match finding {
-        Finding::MalformedPod(name) => format!("pod {name} has malformed evenkeel.dev labels"),
-        Finding::GhostPod(name) => {
-            format!("{name} is a stale duplicate of a terminated executor")
-        }
-        Finding::StrayedPod(name) => format!("pod {name} lost the fleet's label"),
-        Finding::UnknownGroup(group) => {
-            format!("found executors of unknown group {group}")
-        }
-        Finding::UnknownExecutor(id) => format!("executor id {id} was never issued"),
-        Finding::NameTaken(name) => format!("the name {name} is taken by a foreign pod"),
-        Finding::IllegalState(name) => {
-            format!("pod {name} became active again after it had finished")
-        }
-        Finding::TargetTooLarge(group) => {
-            format!("the target of {group} exceeds the range of executor ids")
-        }
-        Finding::Stuck(id) => format!("{id} is stuck"),
-        Finding::SuspiciousLoss => "too many executors are missing at once".to_owned(),
-        Finding::RevisionWentBack => "the cluster has reverted to an older state".to_owned(),
-        Finding::Undecodable(name) => format!("{name} can't be decoded"),
-        // The core reports every lasting refusal of a claim this way, whatever its cause.
-        Finding::Refused { verb, .. } if **verb == *"create claim" => {
-            format!("{verb} is refused; see the server's message in `evenkeel explain`")
-        }
-        Finding::Refused { verb, why } => format!("{verb} is refused: {}", failure(why)),
-        Finding::StrayAnswer => "response to an unknown request".to_owned(),
-        Finding::Superseded => "a later incarnation is managing this fleet".to_owned(),
-    }
 }
 
 /// Summarizes why a group has not converged and how many executors are being replaced. Returns an
@@ -276,44 +165,12 @@ pub fn status_line(
     format!("{prefix}{}", groups.join(", "))
 }
 
-/// Formats a duration compactly, such as `1m30s`.
-pub fn span(span: Span) -> String {
-    let seconds = span.0 / 1000;
-    match seconds {
-        0 => format!("{}ms", span.0),
-        1..60 => format!("{}.{}s", seconds, span.0 % 1000 / 100).replace(".0s", "s"),
-        60..3600 => format!("{}m{:02}s", seconds / 60, seconds % 60),
-        _ => format!("{}h{:02}m", seconds / 3600, seconds / 60 % 60),
-    }
-}
-
-/// Maximum number of characters of a message that are shown on one line.
-const MAX_LINE_CHARS: usize = 160;
-
 /// Joins the first `max` items with `separator`, followed by the number of omitted items.
 pub fn some(items: impl ExactSizeIterator<Item = String>, max: usize, separator: &str) -> String {
     let more = items.len().saturating_sub(max);
     let mut items: Vec<_> = items.take(max).collect();
     items.extend((more > 0).then(|| format!("and {more} more")));
     items.join(separator)
-}
-
-/// Returns the start of `text` as one line of limited length.
-fn truncate_end(text: &str) -> String {
-    let line = one_line(text);
-    match line.char_indices().nth(MAX_LINE_CHARS) {
-        None => line,
-        Some((end, _)) => format!("{}…", &line[..end]),
-    }
-}
-
-/// Returns the end of `text` as one line of limited length.
-pub fn end(text: &str) -> String {
-    let line = one_line(text);
-    match line.char_indices().nth_back(MAX_LINE_CHARS) {
-        None => line,
-        Some((before, first)) => format!("…{}", &line[before + first.len_utf8()..]),
-    }
 }
 
 /// Formats a number of executors, such as `3 executors`.
@@ -403,7 +260,7 @@ mod tests {
 
     #[test]
     fn long_message_is_truncated_at_char_boundary() {
-        let line = truncate_end(&"ä".repeat(500));
+        let line = evenkeel_core::display::truncate_end(&"ä".repeat(500));
         assert_eq!(line.chars().count(), 161);
         let line = end(&format!("{} the reason", "ä ".repeat(500)));
         assert_eq!(line.chars().count(), 161);

@@ -12,13 +12,6 @@ const ACCESS_MODES: [&str; 3] = ["ReadWriteOnce", "ReadWriteOncePod", "ReadWrite
 
 /// Checks the keys at `path` for values that conflict or that the API server would reject.
 pub(super) fn check_claims(claims: &ClaimKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
-    if claims.wait && !claims.reuse {
-        diagnostics.error(
-            path.then("wait"),
-            "true conflicts with reuse: false, because no claim would ever become free; remove \
-             one of the two keys",
-        );
-    }
     if claims.keep_unusable && !claims.reuse {
         diagnostics.warn(
             path.then("keep_unusable"),

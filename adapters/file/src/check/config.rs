@@ -13,8 +13,7 @@ use evenkeel_core::{
     defaults,
 };
 
-/// Checks the keys of `config` against each other. A contradiction is an error. A key that is set
-/// but has no effect because of another key produces a warning.
+/// Warns about keys of `config` that have no effect, or an unexpected one, because of another key.
 pub(super) fn check_conflicts(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     check_lease_keys(keys, diagnostics);
     check_watch_keys(keys, diagnostics);
@@ -23,43 +22,9 @@ pub(super) fn check_conflicts(keys: &ConfigKeys, diagnostics: &mut Diagnostics) 
     check_engine_keys(keys, diagnostics);
 }
 
-/// Reports an error if the `value` of `key` exceeds the `limit` set by `limit_key`. `consequence`
-/// is appended to the explanation.
-fn check_not_greater(
-    key: &str,
-    value: Span,
-    limit_key: &str,
-    limit: Span,
-    consequence: &str,
-    diagnostics: &mut Diagnostics,
-) {
-    if value > limit {
-        let (value, limit) = (Duration(value), Duration(limit));
-        diagnostics.error(
-            config(key),
-            format!(
-                "{value} exceeds {limit_key} ({limit}){consequence}; lower it or raise {limit_key}"
-            ),
-        );
-    }
-}
-
 fn check_lease_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     let lease = keys.lease_duration;
-    if lease.0 < Span::seconds(5) || !lease.0.0.is_multiple_of(1000) {
-        diagnostics.error(
-            config("lease_duration"),
-            format!(
-                "{lease} is not a valid lease duration: it must be whole seconds and at least 5s; \
-             use a value such as 15s"
-            ),
-        );
-    } else if lease.0 > Span::seconds(86_400) {
-        diagnostics.error(config("lease_duration"), format!(
-            "{lease} is too long: it would delay a takeover by that long; use at most 24h, such \
-             as 15s"
-        ));
-    } else if !keys.lease && lease.0 != defaults::config().living.lease_duration {
+    if !keys.lease && lease.0 != defaults::config().living.lease_duration {
         diagnostics.warn(config("lease_duration"), "has no effect with lease: off");
     }
 }
@@ -91,15 +56,6 @@ fn check_watch_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
             ),
         );
     }
-    if keys.api_retry_max.0 < Span::seconds(1) {
-        diagnostics.error(
-            config("api_retry_max"),
-            format!(
-                "{} is less than the first retry delay; use at least 1s",
-                keys.api_retry_max
-            ),
-        );
-    }
     if keys.request_timeout.0 > keys.stuck_after.0 {
         diagnostics.warn(config("request_timeout"), format!(
             "{} exceeds stuck_after ({}), so a request can be reported as stuck before it times \
@@ -124,17 +80,6 @@ fn check_scale_up_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
                 Duration(start),
                 Duration(error_timeout.unwrap_or(start))
             ));
-        }
-        (Some(start), Some(error_timeout)) => {
-            let consequence = ", so it would never be reached";
-            check_not_greater(
-                "container_error_timeout",
-                error_timeout,
-                "start_timeout",
-                start,
-                consequence,
-                diagnostics,
-            );
         }
         (None, None) => diagnostics.warn(
             config("container_error_timeout"),
@@ -216,17 +161,6 @@ fn check_scale_up_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
 }
 
 fn check_failure_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
-    let (first, max) = (keys.quota_retry.0, keys.quota_retry_max.0);
-    check_not_greater(
-        "quota_retry",
-        first,
-        "quota_retry_max",
-        max,
-        "",
-        diagnostics,
-    );
-    let (first, max) = (keys.backoff_first.0, keys.backoff_max.0);
-    check_not_greater("backoff_first", first, "backoff_max", max, "", diagnostics);
     let FailureConfig { backoff_after, .. } = defaults::config().failing;
     if let Some(max) = keys.max_failures
         && keys.on_max_failures == FailurePolicy::Halt

@@ -4,7 +4,6 @@ use super::{
     super::{fields, group::GroupKeys, values::Duration},
     Diagnostics,
 };
-use evenkeel_core::Span;
 use evenkeel_port::template::{FieldPath, names::is_label_key};
 
 pub(super) fn check_fallbacks(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
@@ -18,12 +17,6 @@ pub(super) fn check_fallbacks(group: &GroupKeys, path: &FieldPath, diagnostics: 
     let gang = group.core_minimum().filter(|gang| gang.executors > 0);
     for (index, fallback) in group.fallbacks.iter().enumerate() {
         let path = path.then("fallbacks").then(index);
-        if fallback.after.0 == Span(0) {
-            diagnostics.error(
-                path.then("after"),
-                "0 would skip the previous template immediately; use a value such as 5m",
-            );
-        }
         if let Some(minimum) = gang.filter(|gang| fallback.after.0 >= gang.within) {
             diagnostics.warn(
                 path.then("after"),
@@ -54,12 +47,6 @@ pub(super) fn check_fallbacks(group: &GroupKeys, path: &FieldPath, diagnostics: 
             diagnostics.warn(path.then(key), "has no effect without fallbacks");
         }
     }
-    if group.fallbacks_urgent_after.0 == Some(Span(0)) {
-        diagnostics.error(
-            path.then("fallbacks_urgent_after"),
-            "0 would give up a pod before it can get a node; use a value such as 15s, or never",
-        );
-    }
     check_minimum(group, path, diagnostics);
 }
 
@@ -88,15 +75,10 @@ fn check_minimum(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnost
         ),
         _ => {}
     }
-    match group.minimum_timeout {
-        Some(timeout) if timeout.0 == Span(0) => diagnostics.error(
-            path.then("minimum_timeout"),
-            "0 would abort every start immediately; use a value such as 10m",
-        ),
-        Some(_) if group.minimum.is_none() => diagnostics.warn(
+    if group.minimum_timeout.is_some() && group.minimum.is_none() {
+        diagnostics.warn(
             path.then("minimum_timeout"),
             "has no effect without minimum",
-        ),
-        _ => {}
+        );
     }
 }

@@ -17,18 +17,6 @@ pub(super) fn check_against_config(keys: &FleetKeys, diagnostics: &mut Diagnosti
     for (name, group) in &keys.groups {
         let path = root("groups").then(&**name);
         if let (Some(group_limit), Some(fleet_limit)) =
-            (group.max_pending.0, fleet_config.max_pending.0)
-            && group_limit > fleet_limit
-        {
-            diagnostics.error(
-                path.then("max_pending"),
-                format!(
-                    "{group_limit} exceeds config.max_pending ({fleet_limit}); lower it or raise \
-                 config.max_pending"
-                ),
-            );
-        }
-        if let (Some(group_limit), Some(fleet_limit)) =
             (group.maximum, fleet_config.max_executors.0)
             && group_limit > fleet_limit
         {
@@ -36,17 +24,6 @@ pub(super) fn check_against_config(keys: &FleetKeys, diagnostics: &mut Diagnosti
                 "{group_limit} exceeds config.max_executors ({fleet_limit}), so the group cannot \
                  reach it; lower it or raise config.max_executors"
             ));
-        }
-        if let (Some(minimum), Some(max)) = (group.minimum, fleet_config.max_executors.0)
-            && minimum > max
-        {
-            diagnostics.error(
-                path.then("minimum"),
-                format!(
-                    "{minimum} exceeds config.max_executors ({max}), so the group would restart \
-                 forever without reaching it; lower it or raise config.max_executors"
-                ),
-            );
         }
     }
     let total_target = keys.groups.values().map(|group| group.target).sum::<u64>();
@@ -123,12 +100,6 @@ fn check_costs(keys: &FleetKeys, diagnostics: &mut Diagnostics) {
         diagnostics.warn(
             config("on_max_idle"),
             "has no effect without max_idle; set max_idle too, such as 30m",
-        );
-    } else if shuts_down && keys.shutdown == Shutdown::Leave {
-        diagnostics.error(
-            config("on_max_idle"),
-            "shutdown conflicts with shutdown: leave, because idle executors would keep running \
-             without a driver to remove them; use suspend",
         );
     } else if fleet_config.max_idle.0.is_some()
         && !shuts_down

@@ -1,5 +1,5 @@
 //! ROLL, CLAIM, SIZE, MORE, POOL, WORK: checks for group keys that conflict with each other or with
-//! `engine: none`.
+//! the template.
 
 use super::{
     super::{
@@ -8,10 +8,6 @@ use super::{
         values::{Bytes, QuantityText},
     },
     Diagnostics,
-};
-use evenkeel_core::{
-    Span,
-    config::{EngineMode, RollPolicy},
 };
 use evenkeel_port::template::{FieldPath, main_container_of};
 use serde_json::Value;
@@ -23,9 +19,6 @@ pub(super) fn check_features(
     diagnostics: &mut Diagnostics,
 ) {
     check_roll(group, &path.then("roll"), diagnostics);
-    if keys.engine == EngineMode::None {
-        check_metrics_unused(group, path, diagnostics);
-    }
     if let Some(claims) = &group.claims {
         super::claims::check_claims(claims, &path.then("claims"), diagnostics);
     }
@@ -33,17 +26,12 @@ pub(super) fn check_features(
         check_pool(&path.then("pool"), keys, diagnostics);
     }
     check_pool_limits(group, path, diagnostics);
-    check_self_reporting(group, path, keys, diagnostics);
+    check_self_reporting(group, path, diagnostics);
     check_resize(group, path, keys, diagnostics);
     check_resource_increases(group, path, keys, diagnostics);
 }
 
 fn check_pool(path: &FieldPath, keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
-    if keys.engine == EngineMode::None {
-        let message = "conflicts with config.engine: none, because pool executors must register; remove \
-             config.engine";
-        diagnostics.error(path.clone(), message);
-    }
     if keys.max_idle.0.is_some() {
         let message = "with config.max_idle, a pool that is unused for that long has no executors until \
              its target changes";
@@ -52,33 +40,16 @@ fn check_pool(path: &FieldPath, keys: &ConfigKeys, diagnostics: &mut Diagnostics
 }
 
 fn check_pool_limits(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
-    if group.max_hire.0 == Some(Span(0)) {
-        let message = "0 would end every hire immediately; use a value such as 8h, or never";
-        diagnostics.error(path.then("max_hire"), message);
-    } else if group.max_hire.0.is_some() && !group.pool {
+    if group.max_hire.0.is_some() && !group.pool {
         diagnostics.warn(path.then("max_hire"), "has no effect without pool: true");
     }
-    let Some(size) = &group.pool_size else {
-        return;
-    };
-    let path = path.then("pool_size");
-    if !group.pool {
-        diagnostics.error(path, "requires pool: true");
-    } else if group.target > 0 {
+    if group.pool_size.is_some() && group.target > 0 {
         let message = "conflicts with target, because the pool sets the target; remove one of them";
-        diagnostics.error(path, message);
-    } else if size.max < size.waiting {
-        let message = format!("{} is less than waiting ({})", size.max, size.waiting);
-        diagnostics.error(path.then("max"), message);
+        diagnostics.error(path.then("pool_size"), message);
     }
 }
 
-fn check_self_reporting(
-    group: &GroupKeys,
-    path: &FieldPath,
-    keys: &ConfigKeys,
-    diagnostics: &mut Diagnostics,
-) {
+fn check_self_reporting(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
     if !group.self_reporting {
         for (key, is_set) in [
             ("report_timeout", group.report_timeout.is_some()),
@@ -88,49 +59,11 @@ fn check_self_reporting(
                 diagnostics.warn(path.then(key), "has no effect without self_reporting: true");
             }
         }
-        return;
-    }
-    if keys.engine == EngineMode::None {
-        let message = "conflicts with config.engine: none, which ignores all reports; remove \
-                       config.engine";
-        diagnostics.error(path.then("self_reporting"), message);
-    }
-    if group.pool {
-        let message = "conflicts with pool, because the pool reports on its executors; remove \
-                       one of them";
-        diagnostics.error(path.then("self_reporting"), message);
-    }
-    if group.report_timeout.is_some_and(|span| span.0 == Span(0)) {
-        let message = "0 would count every worker as busy; use a value such as 30s";
-        diagnostics.error(path.then("report_timeout"), message);
     }
 }
 
 fn check_roll(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
     let roll = &group.roll;
-    if roll.every.0 == Some(Span(0)) {
-        diagnostics.error(
-            path.then("every"),
-            "0 would replace executors continuously; use a value such as 1h, or never",
-        );
-    }
-    if roll.progress_timeout.0 == Some(Span(0)) {
-        diagnostics.error(
-            path.then("progress_timeout"),
-            "0 would report every rollout as stalled; use a value such as 10m, or never",
-        );
-    }
-    if roll.at_once == 0 && roll.max_unavailable == 0 {
-        diagnostics.error(
-            path.then("max_surge"),
-            "0 is not allowed; use 1 or more, or set max_unavailable",
-        );
-    } else if roll.at_once == 0 && group.replace_fallbacks {
-        diagnostics.error(
-            path.then("max_surge"),
-            "0 conflicts with replace_fallbacks, which needs an extra executor; use 1 or more",
-        );
-    }
     if roll.min_tasks > 0 && roll.every.0.is_none() {
         diagnostics.warn(
             path.then("min_tasks"),
@@ -148,30 +81,6 @@ fn check_roll(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics
     }
 }
 
-/// Rejects keys that need executor metrics, which are not reported with `engine: none`.
-fn check_metrics_unused(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
-    let conflict = "requires metrics, which are not reported with config.engine: none";
-    let policy = &group.roll.policy;
-    if matches!(policy, RollPolicy::Highest(_) | RollPolicy::Outlier(_)) {
-        diagnostics.error(
-            path.then("roll").then("policy"),
-            format!("this policy {conflict}; use oldest or lowest_id"),
-        );
-    }
-    if group.roll.min_tasks > 0 {
-        diagnostics.error(
-            path.then("roll").then("min_tasks"),
-            format!("this key {conflict}; remove it"),
-        );
-    }
-    if group.resize.is_some() {
-        diagnostics.error(
-            path.then("resize"),
-            format!("this key {conflict}; remove it or set config.engine: registering"),
-        );
-    }
-}
-
 fn check_resize(
     group: &GroupKeys,
     path: &FieldPath,
@@ -181,16 +90,6 @@ fn check_resize(
     let Some(resize) = &group.resize else {
         return;
     };
-    if resize.threshold > 99 {
-        diagnostics.error(
-            path.then("resize").then("threshold"),
-            format!(
-                "{} can never be exceeded, because the executor runs out of memory first; use a \
-             percentage from 1 to 99, such as 90",
-                resize.threshold
-            ),
-        );
-    }
     check_memory_limit("resize", resize.max, group, path, keys, diagnostics);
 }
 
@@ -259,31 +158,6 @@ fn check_resource_increases(
             path,
             keys,
             diagnostics,
-        );
-        let mut steps = group.more_memory_steps.iter();
-        if steps.any(|step| step.memory.0 > increase.max.0) {
-            diagnostics.error(
-                path.then("more_memory_steps"),
-                "has a step above more_memory.max; lower the step or raise the maximum",
-            );
-        }
-    }
-    for (key, is_set) in [
-        ("more_memory_for_all", group.more_memory_for_all),
-        ("more_memory_steps", !group.more_memory_steps.is_empty()),
-    ] {
-        if is_set && group.more_memory.is_none() {
-            diagnostics.error(
-                path.then(key),
-                "requires more_memory; set it to a map such as {max: 16Gi}",
-            );
-        }
-    }
-    if group.more_memory_timeout.0 == Some(Span(0)) {
-        diagnostics.error(
-            path.then("more_memory_timeout"),
-            "0 would give up a larger executor before it can get a node; use a value such as 5m, \
-             or never",
         );
     }
     let has_limit = |template: &Value| {

@@ -1,5 +1,5 @@
-//! Validation that goes beyond decoding a single key: conflicting keys, invalid zero durations, and
-//! likely mistakes.
+//! Validation that goes beyond decoding a single key. The core checks the values of the resulting
+//! config. This module adds the keys that only a file has, and warnings about likely mistakes.
 
 mod claims;
 mod config;
@@ -14,13 +14,17 @@ pub(super) use spot::protect_busy_warning;
 pub(super) use template::template_warnings;
 
 use super::{
-    config::{ConfigKeys, RampKey},
+    config::{ConfigKeys, OnMaxIdle},
     fields,
     fleet::{ClusterKind, FleetKeys},
     group::{GroupKeys, InheritEnv, ShrinkKey},
 };
 use evenkeel_api::{owner::Owner, quantity::Quantity};
-use evenkeel_core::{Span, config::EngineMode, input::Shutdown};
+use evenkeel_core::{
+    ConfigError,
+    config::{Fallback, IdlePolicy},
+    input::Shutdown,
+};
 use evenkeel_port::template::{FieldPath, names, object};
 use serde_json::Value;
 
@@ -37,6 +41,17 @@ pub(super) struct Diagnostics {
 impl Diagnostics {
     fn error(&mut self, path: FieldPath, message: impl Into<String>) {
         self.errors.push((path, message.into()));
+    }
+
+    /// Adds the errors of the core's validation, whose keys are relative to `parent`.
+    fn config_errors(&mut self, parent: &FieldPath, errors: Vec<ConfigError>) {
+        for (key, message) in errors.into_iter().map(ConfigError::into_key_and_message) {
+            let append = |path: FieldPath, step: &str| match step.parse::<usize>() {
+                Ok(index) => path.then(index),
+                Err(_) => path.then(step),
+            };
+            self.error(key.split('.').fold(parent.clone(), append), message);
+        }
     }
 
     fn warn(&mut self, path: FieldPath, message: impl Into<String>) {
@@ -78,7 +93,11 @@ pub(super) fn check_fleet(keys: &FleetKeys, cluster: ClusterKind) -> Diagnostics
             ),
         );
     }
-    check_zero_durations(&keys.config, &mut diagnostics);
+    let mut fleet_config = keys.config.config(&Default::default(), 0);
+    if keys.config.on_max_idle == OnMaxIdle::Shutdown {
+        fleet_config.costs.on_max_idle = IdlePolicy::End(keys.shutdown);
+    }
+    diagnostics.config_errors(&root("config"), fleet_config.fleet_errors());
     config::check_conflicts(&keys.config, &mut diagnostics);
     check_cluster_keys(keys, cluster, &mut diagnostics);
     for (name, group) in &keys.groups {
@@ -90,6 +109,15 @@ pub(super) fn check_fleet(keys: &FleetKeys, cluster: ClusterKind) -> Diagnostics
             ));
             continue;
         }
+        let mut group_config = group.config();
+        // The checks need the fallbacks' delays, but not their templates.
+        group_config.fallbacks = (group.fallbacks.iter())
+            .map(|fallback| Fallback {
+                template: 0,
+                after: fallback.after.0,
+            })
+            .collect();
+        diagnostics.config_errors(&path, fleet_config.group_errors(Some(name), &group_config));
         let cluster_and_namespace = (cluster, keys.namespace.as_deref());
         check_group(
             group,
@@ -101,64 +129,6 @@ pub(super) fn check_fleet(keys: &FleetKeys, cluster: ClusterKind) -> Diagnostics
     }
     fleet::check_against_config(keys, &mut diagnostics);
     diagnostics
-}
-
-/// Rejects durations of zero that would cause a busy loop or disable the feature.
-fn check_zero_durations(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
-    let mut reject_zero = |key: &str, value: Option<Span>, consequence: &str| {
-        if value == Some(Span(0)) {
-            let steps = key.split('.');
-            let path = steps.fold(root("config"), |path, step| path.then(step));
-            diagnostics.error(path, format!("0 would {consequence}"));
-        }
-    };
-    let consequence = "time out every request immediately; use a value such as 30s";
-    reject_zero("request_timeout", Some(keys.request_timeout.0), consequence);
-    let consequence = "relist pods continuously; use a value such as 5m";
-    reject_zero("stuck_after", Some(keys.stuck_after.0), consequence);
-    let consequence =
-        "expire every failure immediately; use a value such as 1h, or raise max_failures";
-    reject_zero("failure_window", keys.failure_window.0, consequence);
-    let consequence =
-        "remove all executors as soon as they are idle; use a value such as 30m, or never";
-    reject_zero("max_idle", keys.max_idle.0, consequence);
-    let consequence = "time out every pod immediately; use a value such as 10m, or never";
-    reject_zero("start_timeout", keys.start_timeout.0, consequence);
-    let consequence = "time out every executor immediately; use a value such as 10m, or never";
-    reject_zero("register_timeout", keys.register_timeout.0, consequence);
-    let consequence = "expire every failure immediately; use a value such as 10m";
-    reject_zero("backoff_window", Some(keys.backoff_window.0), consequence);
-    let consequence = "retry without any delay; use a value such as 30s";
-    reject_zero("backoff_first", Some(keys.backoff_first.0), consequence);
-    let consequence = "disable the limit; use a value such as 1m, or max_deletes: none";
-    let every = keys.max_deletes.0.map(|budget| budget.every);
-    reject_zero("max_deletes.every", every, consequence);
-    let consequence = "never exclude a node; use a value such as 10m, or avoid_nodes: never";
-    let avoid = keys.avoid_nodes.0;
-    reject_zero(
-        "avoid_nodes.window",
-        avoid.map(|avoid| avoid.within),
-        consequence,
-    );
-    reject_zero(
-        "avoid_nodes.duration",
-        avoid.map(|avoid| avoid.lasts),
-        consequence,
-    );
-    let consequence = "retry an exceeded quota without any delay; use a value such as 10s";
-    reject_zero("quota_retry", Some(keys.quota_retry.0), consequence);
-    let consequence = "restart the watch continuously; use a value such as 90s";
-    reject_zero(
-        "watch_idle_timeout",
-        Some(keys.watch_silence.0),
-        consequence,
-    );
-    let consequence = "relist pods continuously; use a value such as 5m, or never";
-    reject_zero("relist_every", keys.relist_every.0, consequence);
-    if let RampKey::Fixed(ramp) = keys.ramp {
-        let consequence = "disable the rate limit; use a value such as 1s, or ramp: adaptive";
-        reject_zero("ramp.fixed.every", Some(ramp.every.0), consequence);
-    }
 }
 
 /// Checks the keys that depend on the cluster kind or on the executors' owner.
@@ -254,7 +224,7 @@ fn check_group(
     (cluster, namespace): (ClusterKind, Option<&str>),
     diagnostics: &mut Diagnostics,
 ) {
-    check_scaling_keys(group, path, config, diagnostics);
+    check_scaling_keys(group, path, diagnostics);
     group::check_features(group, path, config, diagnostics);
     fallbacks::check_fallbacks(group, path, diagnostics);
     check_group_templates(group, path, namespace, config.strict_fields, diagnostics);
@@ -270,12 +240,7 @@ fn check_group(
 }
 
 /// Checks the keys that determine how a group grows and shrinks.
-fn check_scaling_keys(
-    group: &GroupKeys,
-    path: &FieldPath,
-    config: &ConfigKeys,
-    diagnostics: &mut Diagnostics,
-) {
+fn check_scaling_keys(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics) {
     if let Some(maximum) = group.maximum.filter(|maximum| *maximum < group.target) {
         diagnostics.error(
             path.then("maximum"),
@@ -289,13 +254,6 @@ fn check_scaling_keys(
         diagnostics.warn(
             path.then("max_pending"),
             "0 prevents all executors from being created; remove the key for no limit",
-        );
-    }
-    if group.shrink == ShrinkKey::Idle && config.engine == EngineMode::None {
-        diagnostics.error(
-            path.then("scale_down"),
-            "idle conflicts with config.engine: none, because no engine reports idle executors; \
-             remove the key, since lowering the target is enough",
         );
     }
     for (key, is_set) in [
