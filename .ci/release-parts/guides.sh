@@ -24,7 +24,7 @@ follow_readme() {
     code_block "$page" "Use the library" rust >src/main.rs &&
     cargo run >started &&
     cat started &&
-    [ "$(grep -c 'has started' started)" = 5 ]
+    [ "$(grep -c '^started ' started)" = 5 ]
 }
 
 follow_guide() {

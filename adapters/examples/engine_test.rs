@@ -6,9 +6,8 @@
 //! ```
 
 use evenkeel::{
-    Event, Fleet, PodTemplate, Running,
-    core::{ExecutorId, input::Shutdown, output::Notice},
-    fake::{FakeCluster, World, WorldConfig},
+    Event, ExecutorId, FakeCluster, Fleet, Notice, PodTemplate, Running, Shutdown,
+    fake::{World, WorldConfig},
 };
 use std::{collections::BTreeSet, error::Error, future::pending, sync::Arc, time::Duration};
 use tokio::sync::mpsc;

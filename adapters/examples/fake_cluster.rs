@@ -42,11 +42,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let cluster = FakeCluster::new(world, "demo");
 
     // List to get a revision to watch from, then create three pods.
-    let mut from = cluster
-        .list(ListParams::default())
-        .await
-        .map_err(|error| format!("{error:?}"))?
-        .revision;
+    let mut from = cluster.list(ListParams::default()).await?.revision;
     for name in ["one", "two", "three"] {
         let outcome = cluster.execute(create(name)).await;
         println!("create {name}: {}", describe(&outcome));

@@ -24,7 +24,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let mut driver = Driver::start(Definition::read(path)?, options).await?;
     driver.watch_file();
     let print = |event: &Event| match event {
-        Event::Notice(notice) => println!("{notice:?}"),
+        Event::Notice(notice) => println!("{notice}"),
         Event::Trouble(diagnostic) => eprintln!("{diagnostic}"),
         _ => {}
     };

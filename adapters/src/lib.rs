@@ -1,19 +1,23 @@
 //! Evenkeel keeps a fleet of executor pods at the state that its engine requests.
 //!
 //! An engine starts a [`Fleet`] on a cluster, sets the desired number of executors through its
-//! [`Handle`], and receives their lifecycle events from [`Running::events`]. The [`shell`] module
-//! shows how to handle each event.
+//! [`Handle`], and receives their lifecycle events from [`Running::events`]. The page of [`Handle`] has
+//! a complete example, and the [`runtime`] module shows how to handle each event.
+//!
+//! An ordinary engine imports everything from this root. Methods accept times as a
+//! [`Duration`](std::time::Duration). The fields of a [`Config`] hold a [`Span`], which converts from
+//! and to a `Duration` with `into()`.
 //!
 //! # Terms
-//! - **Executor**: one worker, running in one pod. The [id](core::ExecutorId) `2-17` means the 17th
+//! - **Executor**: one worker, running in one pod. The [id](ExecutorId) `2-17` means the 17th
 //!   executor that the fleet's second incarnation created. Ids are never reused.
 //! - **Group**: a set of identical executors. It has a [template](PodTemplate), a
-//!   [target](Handle::scale) and a [config](core::config::GroupConfig).
-//! - **Notice**: a notification for the engine, such as [`Started`](core::output::Notice::Started),
-//!   or [`Lost`](core::output::Notice::Lost) with its [cause](core::output::Cause).
+//!   [target](Handle::scale) and a [config](GroupConfig).
+//! - **Notice**: a notification for the engine, such as [`Started`](Notice::Started),
+//!   or [`Lost`](Notice::Lost) with its [cause](Cause).
 //! - **Status**: the fleet's current state, with the [reasons](core::plan::Unmet) why a group is
 //!   not at its target. [Findings](core::plan::Finding) are other detected problems.
-//! - **Cluster**: where executors run; any implementation of [`port::Cluster`].
+//! - **Cluster**: where executors run; any implementation of [`Cluster`].
 //! - **Lease, incarnation**: only the controller that holds the fleet's Lease acts. Each new holder
 //!   is a new incarnation, and adopts the existing executors.
 //!
@@ -30,10 +34,11 @@
 //! | `backend` | executors as jobs of any system that can start, stop and list them, such as Slurm |
 //! | `fake` | an in-memory Kubernetes with virtual time, for your tests |
 //! | `file` | fleet files |
-//! | `http` | a control API for engines in other languages, and metrics; includes `file` and `page` |
+//! | `http` | a control API for engines in other languages, and metrics; includes `file` and `timeline` |
 //! | `driver` | running a fleet file, as `evenkeel run` does; includes `fake` and `http` |
 //! | `operator` | the internals of `evenkeel operator`; includes `driver` and `kube`; not a stable API |
-//! | `page` | flight records rendered as HTML pages |
+//! | `timeline` | flight records rendered as HTML pages |
+//! | `page` | the older name of `timeline` |
 //! | `openapi` | the generator of the control API's OpenAPI document; not a stable API |
 //! | `mutants` | nothing; kept for programs that enable it |
 //!
@@ -54,6 +59,7 @@ pub mod backend;
 pub mod defaults;
 #[cfg(feature = "driver")]
 pub mod driver;
+pub mod explanations;
 #[cfg(feature = "fake")]
 pub mod fake;
 #[cfg(feature = "file")]
@@ -63,15 +69,14 @@ pub mod http;
 pub mod json;
 #[cfg(feature = "kube")]
 pub mod kube;
-pub mod meaning;
-#[cfg(feature = "page")]
-pub mod page;
 pub mod port;
 #[cfg(all(feature = "process", unix))]
 pub mod process;
-pub mod shell;
+pub mod runtime;
 pub mod status;
 pub mod template;
+#[cfg(feature = "page")]
+pub mod timeline;
 
 pub use evenkeel_api as api;
 pub use evenkeel_core as core;
@@ -82,10 +87,103 @@ pub use evenkeel_operator as operator;
 // The command and the simulator use these. `words` is the earlier name of `messages`.
 #[doc(hidden)]
 pub use evenkeel_runtime::{pool, status_lines as messages, status_lines as words};
+// The earlier names of modules.
+#[doc(hidden)]
+pub use self::{explanations as meaning, runtime as shell};
+#[cfg(feature = "page")]
+#[doc(hidden)]
+pub use timeline as page;
+
+#[cfg(feature = "fake")]
 #[doc(no_inline)]
-pub use shell::{Event, Fleet, FleetBuilder, Handle, Running};
+pub use self::fake::FakeCluster;
+#[cfg(feature = "kube")]
 #[doc(no_inline)]
-pub use template::PodTemplate;
+pub use self::kube::{KubeCluster, KubeOptions};
+#[cfg(all(feature = "process", unix))]
+#[doc(no_inline)]
+pub use self::process::ProcessCluster;
+#[doc(no_inline)]
+pub use self::{
+    autoscale::{Autoscaler, Load, Needed},
+    port::Cluster,
+    status::BlockedReason,
+    template::{PodTemplate, TemplateError},
+};
+#[doc(inline)]
+pub use evenkeel_core::{
+    Config, ConfigError, ExecutorId, Group, Span, Status, Time,
+    config::{EngineMode, FailurePolicy, GroupConfig, Shrink},
+    input::{EngineReport, Shutdown},
+    output::{Cause, Notice, Why},
+};
+pub use evenkeel_runtime::{
+    AddError, Closed, Diagnostic, Disruption, Event, Events, Fleet, FleetBuilder, GroupSpec,
+    NotReached, RunError, Running, ScaleError, StartError, WaitError, Warning,
+};
+
+/// Controls a running fleet: changes targets, reports on executors, and reads the status.
+///
+/// | task | main methods |
+/// | --- | --- |
+/// | [What every engine needs](#what-every-engine-needs) | `scale`, `registered`, `busy`, `idle`, `drained`, `failed`, `shutdown` |
+/// | [Wait for executors](#wait-for-executors) | `wait_until_ready` |
+/// | [Remove executors](#remove-executors) | `scale_and_release`, `kill`, `leaving` |
+/// | [Report more about executors](#report-more-about-executors) | `disrupted`, `metric` |
+/// | [Inspect an executor](#inspect-an-executor) | `log`, `waits_for`, `number_of` |
+/// | [Suspend, resume and stop](#suspend-resume-and-stop) | `suspend`, `resume` |
+/// | [Change groups](#change-groups) | `add_group`, `remove_group`, `roll` |
+/// | [Change the config](#change-the-config) | `configure` |
+/// | [Read the status](#read-the-status) | `status`, `fleet_status` |
+///
+/// # Example
+/// This engine loses its first executor, runs a task on the replacement, and then scales to zero.
+///
+/// ```
+/// use evenkeel::{Cause, Event, FakeCluster, Fleet, Notice, PodTemplate, Shutdown};
+/// use evenkeel::fake::{World, WorldConfig};
+/// use std::{sync::Arc, time::Duration};
+///
+/// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+/// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+/// let cluster = FakeCluster::new(World::new(WorldConfig::default()), "demo");
+/// let (handle, mut events, finished) = Fleet::builder("demo")
+///     .group("workers", 0, PodTemplate::from_image("worker:1")?)
+///     .scale_down_idle(Duration::from_secs(10))
+///     .start(Arc::new(cluster))?
+///     .split();
+/// handle.scale("workers", 1)?;
+/// let mut losses = Vec::new();
+/// while let Some(event) = events.recv().await {
+///     println!("{event}");
+///     match event {
+///         Event::Notice(Notice::Started { executor, .. }) => {
+///             handle.registered(executor)?; // the executor has connected
+///             handle.busy(executor)?; // it got the task
+///             if executor.sequence == 1 {
+///                 handle.failed(executor, "the connection broke")?;
+///             } else {
+///                 handle.idle(executor, 0)?; // it has finished the task
+///                 handle.scale("workers", 0)?;
+///             }
+///         }
+///         Event::Notice(Notice::Drain { executor, .. }) => {
+///             handle.drained(executor)?; // it has no task left
+///             handle.shutdown(Shutdown::Delete)?;
+///         }
+///         Event::Notice(Notice::Lost { cause, .. }) => losses.push(cause),
+///         _ => {}
+///     }
+/// }
+/// finished.await?;
+/// assert_eq!(losses.len(), 2);
+/// assert!(losses.iter().any(|cause| matches!(cause, Cause::Unhealthy { .. })));
+/// # Ok(())
+/// # }
+/// ```
+///
+/// # Clones
+pub use evenkeel_runtime::Handle;
 
 /// The README's example is compiled and run as a test.
 #[cfg(all(doctest, feature = "fake"))]

@@ -29,7 +29,7 @@
 //! # async fn start(template: PodTemplate) -> Result<(), Box<dyn std::error::Error>> {
 //! let cluster = ProcessCluster::open(Path::new("/var/lib/demo"), "demo")?;
 //! let fleet = Fleet::builder("demo").group("workers", 3, template).start(Arc::new(cluster))?;
-//! fleet.handle.wait_until_at_target().await?;
+//! fleet.handle.wait_until_ready().await?;
 //! # Ok(())
 //! # }
 //! ```

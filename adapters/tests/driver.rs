@@ -228,3 +228,24 @@ done
         assert_runs("process", group, &[("LISTEN", "127.0.0.1:0")]);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn dropped_driver_deletes_its_executors_if_asked_to() {
+    let mut options = options();
+    options.on_drop = Some(Shutdown::Delete);
+    let driver = Driver::start(definition(FILE), options).await;
+    let driver = driver.expect("driver starts");
+    let handle = driver.handle().clone();
+    handle.wait_until_ready().await.expect("executors start");
+    drop(driver);
+    sleep(Duration::from_secs(120)).await;
+    assert_eq!(handle.requested_shutdown(), Some(Shutdown::Delete));
+    assert!(
+        handle
+            .status()
+            .borrow()
+            .groups
+            .values()
+            .all(|group| group.counting == 0)
+    );
+}

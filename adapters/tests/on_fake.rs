@@ -2,7 +2,7 @@
 //! starting and stopping a fleet.
 
 use evenkeel::{
-    Fleet, PodTemplate, Running,
+    Event, Fleet, Notice, PodTemplate, Running,
     core::{Config, Status, config::EngineMode, input::Shutdown},
     fake::{FakeCluster, World, WorldConfig},
 };
@@ -51,6 +51,26 @@ pub async fn at_target(fleet: &Running) -> Arc<Status> {
     reached
         .expect("no timeout")
         .expect("the fleet reaches its target")
+}
+
+/// Acts as an engine without tasks for `seconds`, and returns the events of that time.
+pub async fn serve(fleet: &mut Running, seconds: u64) -> Vec<Event> {
+    let mut events = Vec::new();
+    let engine = async {
+        while let Some(event) = fleet.events.recv().await {
+            let reported = match &event {
+                Event::Notice(Notice::Started { executor, .. }) => {
+                    fleet.handle.registered(*executor)
+                }
+                Event::Notice(Notice::Drain { executor, .. }) => fleet.handle.drained(*executor),
+                _ => Ok(()),
+            };
+            reported.expect("the fleet is running");
+            events.push(event);
+        }
+    };
+    let _ = tokio::time::timeout(Duration::from_secs(seconds), engine).await;
+    events
 }
 
 pub async fn shut_down(fleet: &mut Running, mode: Shutdown) {

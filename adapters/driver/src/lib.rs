@@ -156,6 +156,9 @@ impl Driver {
             if let Some((listener, url)) = listener.as_ref().zip(advertised) {
                 builder = listener.pass_credentials(builder.url(url));
             }
+            if let Some(mode) = options.on_drop {
+                builder = builder.on_drop(mode);
+            }
             builder
                 .config(config)
                 .keep_targets(options.keep_targets && file.cluster != ClusterKind::Fake)
@@ -281,8 +284,9 @@ impl Driver {
             failure: None,
         };
         let exit = tokio::select! {
-            exit = self.run_with_view(&mut view, &mut stops) => exit,
+            biased;
             exit = forward_stop => exit,
+            exit = self.run_with_view(&mut view, &mut stops) => exit,
         };
         let missed_target = || "the fleet was halted or did not reach its target".to_owned();
         match exit {

@@ -12,7 +12,7 @@ use evenkeel_runtime::{Event, status_lines};
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 use tokio::{
     sync::mpsc::UnboundedReceiver,
-    time::{Instant, MissedTickBehavior, interval, sleep_until},
+    time::{Instant, interval, sleep_until},
 };
 use tracing::Level;
 
@@ -156,20 +156,11 @@ pub async fn run(
     };
     run.display(|view| view.begin(&options.info));
     let mut ticks = interval(TICK);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     loop {
         let deadline = run.deadline();
         tokio::select! {
-            update = run.fleet.next() => match update {
-                Update::Event(event) => run.on_event(&event),
-                Update::Status(status) => run.on_status(&status),
-                Update::Edited(edit) => run.on_edit(edit),
-                Update::Note(message) => {
-                    let now = run.now();
-                    run.display(|view| view.note(now, &message));
-                }
-                Update::Finished(result) => return run.finish(result),
-            },
+            // Updates come last, because only they can be ready all the time.
+            biased;
             Some(stop) = stops.recv() => match (stop, run.shutdown_started) {
                 (Stop::Orphaned, shutdown_started) => {
                     run.acts_as_engine = true;
@@ -210,7 +201,19 @@ pub async fn run(
                     }
                     run.report_wait();
                 }
+                // Leave time for updates even if the view is slow.
+                ticks.reset();
             }
+            update = run.fleet.next() => match update {
+                Update::Event(event) => run.on_event(&event),
+                Update::Status(status) => run.on_status(&status),
+                Update::Edited(edit) => run.on_edit(edit),
+                Update::Note(message) => {
+                    let now = run.now();
+                    run.display(|view| view.note(now, &message));
+                }
+                Update::Finished(result) => return run.finish(result),
+            },
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The options of a driver: everything that a fleet file does not say.
 
-use evenkeel_core::Span;
+use evenkeel_core::{Span, input::Shutdown};
 use std::{net::SocketAddr, path::PathBuf};
 use tracing::Level;
 
@@ -65,6 +65,10 @@ pub struct Options {
     pub until_converged: bool,
     /// How long the shutdown at the end of a run may take. Defaults to 10 minutes.
     pub shutdown_timeout: Span,
+    /// The shutdown that dropping the driver starts, as with
+    /// [`FleetBuilder::on_drop`](evenkeel_runtime::FleetBuilder::on_drop). By default, the executors
+    /// keep running.
+    pub on_drop: Option<Shutdown>,
     /// Receives warnings and progress messages at startup. By default, they go to `tracing`.
     pub log: fn(Level, &str),
 }
@@ -94,6 +98,7 @@ impl Default for Options {
             run_for: None,
             until_converged: false,
             shutdown_timeout: Span::seconds(600),
+            on_drop: None,
             log: |level, message| match level <= Level::WARN {
                 true => tracing::warn!(target: "evenkeel::driver::options", "{message}"),
                 false => tracing::info!(target: "evenkeel::driver::options", "{message}"),

@@ -156,6 +156,7 @@ async fn run(
         }
         let wake = throttle.next_wake();
         tokio::select! {
+            biased;
             changed = status.changed() => if changed.is_err() { return },
             changed = details.changed() => if changed.is_err() { return },
             changed = observations.changed() => if changed.is_err() { return },

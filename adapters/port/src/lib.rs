@@ -71,6 +71,18 @@ pub trait Cluster: Send + Sync + 'static {
         false
     }
 
+    /// Returns the time for the timestamps that a fleet stores. A simulation replaces it.
+    #[doc(hidden)]
+    fn wall_clock(&self) -> jiff::Timestamp {
+        jiff::Timestamp::now()
+    }
+
+    /// Returns the name under which a simulated driver holds the Lease, instead of its process id.
+    #[doc(hidden)]
+    fn driver_name(&self) -> Option<String> {
+        None
+    }
+
     /// Checks that a fleet can run on this cluster, before it starts. `pods` yields a group and a
     /// sample manifest for each of the fleet's templates. The default accepts every fleet.
     ///

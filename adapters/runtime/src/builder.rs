@@ -1,6 +1,7 @@
 //! The builder that configures and starts a fleet.
 
 use super::{
+    drop_guard::{DropGuard, Ownership},
     groups::{
         GroupSpec,
         desired::{DesiredState, GroupError},
@@ -9,6 +10,7 @@ use super::{
     handle::{Events, Handle, Running},
     lease::{LeaseKeeper, identity::Identity, numbers::Numbers},
     pod_names::NumberedPods,
+    published::Publisher,
     record::flight::{Recorder, Sink},
     reporting::{
         meter::Meter,
@@ -22,8 +24,8 @@ use super::{
 };
 use evenkeel_api::pod::OwnerReference;
 use evenkeel_core::{
-    Config, Controller, ExecutorId, Group, Name, Span,
-    config::{Fallback, GroupConfig},
+    Config, ConfigError, Controller, ExecutorId, Group, Name, Span,
+    config::{Fallback, GroupConfig, Shrink},
     flight::Head,
     input::{DesiredChange, DesiredGroup, Shutdown},
     observed::Input,
@@ -35,10 +37,13 @@ use evenkeel_port::{
 use futures::FutureExt;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    io,
+    fmt, io,
     sync::{Arc, Mutex},
 };
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::{
+    runtime::RuntimeFlavor,
+    sync::{mpsc, watch},
+};
 use tracing::Instrument;
 
 /// A fleet: all the executors of one application. Start with [`Fleet::builder`].
@@ -62,6 +67,8 @@ impl Fleet {
             groups: BTreeMap::new(),
             fallbacks: BTreeMap::new(),
             groups_without_target: BTreeSet::new(),
+            idle_timeout: None,
+            on_drop: None,
             lease: true,
             identity: None,
             pod_name_prefix: None,
@@ -83,6 +90,8 @@ pub struct FleetBuilder {
     groups: BTreeMap<Group, GroupConfig>,
     fallbacks: BTreeMap<Group, Vec<Fallback>>,
     groups_without_target: BTreeSet<Group>,
+    idle_timeout: Option<Span>,
+    on_drop: Option<Shutdown>,
     lease: bool,
     identity: Option<Identity>,
     pod_name_prefix: Option<String>,
@@ -93,6 +102,15 @@ pub struct FleetBuilder {
     #[cfg(feature = "tokens")]
     tokens: Option<crate::token::ExecutorTokens>,
     api_ca: Option<watch::Receiver<String>>,
+}
+
+impl fmt::Debug for FleetBuilder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("FleetBuilder")
+            .field("fleet", &self.desired.requests.fleet)
+            .field("groups", &self.desired.groups)
+            .finish_non_exhaustive()
+    }
 }
 
 /// Why a fleet could not be started.
@@ -114,8 +132,9 @@ pub enum StartError {
     #[error("the cluster client was created for fleet {0:?}; create it with this fleet's name")]
     OtherFleet(String),
     /// The flight record cannot be written. Because this enum cannot grow, the variant also carries
-    /// the error that [`unsupported`](Self::unsupported) returns.
-    #[error("{context}{0}", context = as_unsupported(.0).map_or("cannot write the flight record: ", |_| ""))]
+    /// the errors that [`invalid_config`](Self::invalid_config) and
+    /// [`unsupported`](Self::unsupported) return.
+    #[error("{context}{0}", context = record_context(.0))]
     Record(#[from] io::Error),
     /// [`FleetBuilder::start`] was called outside a tokio runtime.
     #[error("a fleet must be started within a tokio runtime")]
@@ -126,15 +145,28 @@ impl StartError {
     /// Returns the feature that the fleet needs and its cluster lacks, if that is the error.
     #[must_use]
     pub fn unsupported(&self) -> Option<&Unsupported> {
+        self.carried()
+    }
+
+    /// Returns the invalid value in the fleet's config, if that is the error.
+    #[must_use]
+    pub fn invalid_config(&self) -> Option<&ConfigError> {
+        self.carried()
+    }
+
+    fn carried<E: std::error::Error + 'static>(&self) -> Option<&E> {
         match self {
-            Self::Record(error) => as_unsupported(error),
+            Self::Record(error) => error.get_ref()?.downcast_ref(),
             _ => None,
         }
     }
 }
 
-fn as_unsupported(error: &io::Error) -> Option<&Unsupported> {
-    error.get_ref()?.downcast_ref()
+fn record_context(error: &io::Error) -> &'static str {
+    match error.get_ref() {
+        Some(inner) if inner.is::<Unsupported>() || inner.is::<ConfigError>() => "",
+        _ => "cannot write the flight record: ",
+    }
 }
 
 impl FleetBuilder {
@@ -161,6 +193,35 @@ impl FleetBuilder {
             template: templates.insert(group.clone(), template),
         };
         self.desired.groups.insert(group, desired_group);
+        self
+    }
+
+    /// Lets a lower target remove executors that have been [idle](Handle::idle) for `timeout`, a
+    /// `Duration`. By default, a registered executor stays until the engine
+    /// [releases](Handle::scale_and_release) it.
+    ///
+    /// This sets [`Shrink::Idle`] for each of this builder's groups that has no idle timeout of its
+    /// own, and for those that [`Handle::add_group`] adds later.
+    pub fn scale_down_idle(mut self, timeout: impl Into<Span>) -> Self {
+        self.idle_timeout = Some(timeout.into());
+        self
+    }
+
+    /// Shuts the fleet down in this mode when its [`Running`] is dropped, for example by an early `?`
+    /// or a panic. By default, the executors keep running. A shutdown that was already requested
+    /// keeps its mode.
+    ///
+    /// Clones of the handle do not delay the shutdown. If you take the `Running` apart, the shutdown
+    /// begins when both its handle and its events are dropped, or when no handle is left.
+    ///
+    /// # Blocking
+    /// The shutdown needs the tokio runtime. On a multi-threaded runtime, a drop outside any task, as
+    /// at the end of `#[tokio::main]`, therefore blocks until the fleet has ended, for at most a
+    /// minute. Any other drop returns immediately, and executors remain if the runtime stops first.
+    /// To get the result, call [`Handle::shutdown`] and await [`Running::finished`]. To cover a killed
+    /// process as well, set an [`owner`](Self::owner).
+    pub fn on_drop(mut self, mode: Shutdown) -> Self {
+        self.on_drop = Some(mode);
         self
     }
 
@@ -191,14 +252,17 @@ impl FleetBuilder {
     pub fn fallback(
         mut self,
         group: impl Into<Group>,
-        after: Span,
+        after: impl Into<Span>,
         template: impl Into<Template>,
     ) -> Self {
         let group = group.into();
         let templates = &mut self.desired.requests_mut().templates;
         let template = templates.also(group.clone(), template);
         let fallbacks = self.fallbacks.entry(group).or_default();
-        fallbacks.push(Fallback { template, after });
+        fallbacks.push(Fallback {
+            template,
+            after: after.into(),
+        });
         self
     }
 
@@ -350,13 +414,17 @@ impl FleetBuilder {
     }
 
     /// Sets the default shutdown mode: what `evenkeel stop` does with the executors when no mode is
-    /// given.
+    /// given. For a dropped fleet, see [`on_drop`](Self::on_drop).
     pub fn default_shutdown(mut self, mode: Shutdown) -> Self {
         self.desired.default_shutdown = Some(mode);
         self
     }
 
     /// Starts the fleet's controller on this cluster.
+    ///
+    /// The config is [validated](Config::validate) like a fleet file. A value with which no fleet can
+    /// work is an [error](StartError::invalid_config). Any other invalid value causes a
+    /// [warning](crate::Diagnostic::InvalidConfig).
     ///
     /// # Errors
     /// Fails if a setting is invalid or [not supported](StartError::unsupported) by the cluster, the
@@ -373,6 +441,12 @@ impl FleetBuilder {
             group_config.fallbacks = fallbacks;
             config.groups.insert(group, group_config);
         }
+        if let Some(timeout) = self.idle_timeout {
+            let groups = config.groups.values_mut().chain([&mut config.other_groups]);
+            for group in groups.filter(|group| group.shrink == Shrink::Asked) {
+                group.shrink = Shrink::Idle { timeout };
+            }
+        }
         let config = config.clone();
         self.validate()?;
         if *fleet != *cluster.fleet() {
@@ -384,13 +458,13 @@ impl FleetBuilder {
         let recorder = Recorder::begin(self.recorder, self.record_buffer_bytes, head)?;
         let controller = Controller::new(config.clone(), fleet.clone());
         let (inputs, inbox) = mpsc::unbounded_channel();
-        let (status_tx, status) = watch::channel(controller.status().clone());
-        let (details_tx, details) = watch::channel(controller.details().clone());
+        let (status_tx, status) = Publisher::channel(controller.status().clone());
+        let (details_tx, details) = Publisher::channel(controller.details().clone());
         let (event_tx, events) = mpsc::unbounded_channel();
-        let (alive_tx, handles_dropped) = oneshot::channel();
         let (lease, numbers) = if self.lease {
             let numbers = Numbers::default();
-            let identity = self.identity;
+            let simulated = || Some(Identity::synthetic(&cluster.driver_name()?, 1));
+            let identity = self.identity.or_else(simulated);
             let identity = identity.unwrap_or_else(|| Identity::of_this_process(None));
             let keeper = LeaseKeeper::new(identity, config.living.lease_duration);
             let keeper = keeper.with_numbers(numbers.clone());
@@ -416,7 +490,7 @@ impl FleetBuilder {
         let pending_reasons =
             PendingReasons::new(fleet.clone(), cluster.clone(), config.failing.short_life);
         let mut tasks = tokio::task::JoinSet::new();
-        let (status_rx, monitor_events) = (status.clone(), event_tx.clone());
+        let (status_rx, monitor_events) = (status.subscribe(), event_tx.clone());
         let monitor = pending_reasons::monitor_pending(
             pending_reasons.clone(),
             status_rx,
@@ -440,7 +514,8 @@ impl FleetBuilder {
                 .instrument(span.clone());
             tasks.spawn_on(annotator, &runtime);
         }
-        let handle = Handle {
+        let (running, ended) = std::sync::mpsc::channel();
+        let mut handle = Handle {
             fleet: fleet.clone(),
             inputs: inputs.clone(),
             status,
@@ -451,16 +526,14 @@ impl FleetBuilder {
             numbers: numbers.clone(),
             desired,
             pool_pods: Arc::default(),
-            _alive: Arc::new(alive_tx),
+            _alive: None,
+            _ownership: Ownership::default(),
         };
         let mut task = Task {
             clock,
             controller,
             cluster,
-            handle: Handle {
-                _alive: Arc::new(oneshot::channel().0),
-                ..handle.clone()
-            },
+            handle: handle.clone(),
             #[cfg(feature = "tokens")]
             tokens: self.tokens,
             api_ca: self.api_ca,
@@ -479,7 +552,7 @@ impl FleetBuilder {
             status: status_tx,
             details: details_tx,
             events: event_tx,
-            handles_dropped,
+            _running: running,
             tasks,
             lost: LostExecutors::default(),
             retained_pods: Default::default(),
@@ -488,11 +561,31 @@ impl FleetBuilder {
             meter: Meter::new(&fleet, self.metrics_namespace),
             pending_reasons,
         };
+        span.in_scope(|| task.warn_about_config(config.errors(), &[]));
         // Apply the initial desired state before returning the handle, so that the first status
         // already lists the groups.
         span.in_scope(|| task.handle_input(Input::Desired(initial)));
         let task = runtime.spawn(task.run().instrument(span));
-        Ok(Running::new(handle, Events(events), task))
+        let guard = |mode, ended| {
+            let inputs = handle.inputs.clone();
+            Arc::new(DropGuard {
+                inputs,
+                mode,
+                ended,
+            })
+        };
+        let can_block = runtime.runtime_flavor() == RuntimeFlavor::MultiThread;
+        let ended = can_block.then(|| Mutex::new(ended));
+        let owner = self.on_drop.map(|mode| guard(mode, ended));
+        handle._alive = Some(guard(self.on_drop.unwrap_or(Shutdown::Leave), None));
+        handle._ownership = Ownership {
+            _guard: owner.clone(),
+        };
+        let events = Events {
+            receiver: events,
+            _ownership: Ownership { _guard: owner },
+        };
+        Ok(Running::new(handle, events, task))
     }
 
     /// Returns the hash of each primary and fallback template, with its group.
@@ -526,6 +619,14 @@ impl FleetBuilder {
         let requests = &self.desired.requests;
         if !is_dns_label(&requests.fleet, 40) {
             return Err(StartError::Name(requests.fleet.to_string()));
+        }
+        if let Some(error) = requests
+            .config
+            .validate()
+            .err()
+            .filter(ConfigError::is_fatal)
+        {
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, error).into());
         }
         for (group, hash) in self.used_templates() {
             let template = requests.templates.get(hash);

@@ -4,7 +4,7 @@ use super::reporting::pending_reasons::ReasonSummary;
 use crate::{explanations, status_lines};
 use evenkeel_api::{pod::OwnerReference, quantity::binary};
 use evenkeel_core::{
-    Group, Name, Span,
+    ConfigError, Group, Name, Span,
     input::{Failure, Grant},
     plan::{InUse, RefusedMemory, Unmet},
 };
@@ -162,6 +162,18 @@ pub enum Diagnostic {
         /// The error's message.
         error: String,
     },
+    /// The fleet runs with a value that [`Config::validate`](evenkeel_core::Config::validate) rejects.
+    #[non_exhaustive]
+    InvalidConfig {
+        /// The field and its problem.
+        error: ConfigError,
+    },
+    /// The autoscaler has lowered a group's target, but the group's config keeps idle executors.
+    #[non_exhaustive]
+    ScaleDownDisabled {
+        /// The affected group.
+        group: Group,
+    },
 }
 
 impl Diagnostic {
@@ -189,6 +201,8 @@ impl Diagnostic {
             Self::OwnerNotSet { .. } => "owner_not_set",
             Self::OwnerRecreated { .. } => "owner_recreated",
             Self::RecordingStopped { .. } => "recording_stopped",
+            Self::InvalidConfig { .. } => "invalid_config",
+            Self::ScaleDownDisabled { .. } => "scale_down_disabled",
         }
     }
 }
@@ -372,6 +386,12 @@ impl fmt::Display for Diagnostic {
                 f,
                 "{} {:?} was recreated; new executors reference the new object as their owner",
                 owner.kind, owner.name
+            ),
+            Self::InvalidConfig { error } => error.fmt(f),
+            Self::ScaleDownDisabled { group } => write!(
+                f,
+                "group {group}: idle executors above the target are not removed; call \
+                 FleetBuilder::scale_down_idle, or set scale_down: idle in the fleet file"
             ),
             Self::RecordingStopped { error, .. } => write!(
                 f,

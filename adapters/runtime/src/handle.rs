@@ -3,22 +3,21 @@
 
 use super::{
     diagnostic::{Diagnostic, Warning},
-    groups::{
-        desired::{DesiredState, GroupError},
-        rolls::Rolls,
-    },
+    drop_guard::{DropGuard, Ownership},
+    groups::desired::{DesiredState, GroupError},
     lease::numbers::Numbers,
+    published::Published,
     reporting::pending_reasons::PendingReasons,
     task::{clock::Clock, message::Message, pool_pods::SharedPoolPods},
 };
 use evenkeel_core::{
-    ActionId, Details, ExecutorId, Group, Name, Span, Status, Time,
-    input::{DesiredChange, DesiredGroup, EngineReport, KillReason, Outcome, Shutdown},
+    ActionId, Details, ExecutorId, Group, Name, Status,
+    input::{DesiredChange, EngineReport, KillReason, Outcome, Shutdown},
     observed::Input,
     output::{Action, Cause, Notice},
     types::ID_PART_MAX,
 };
-use evenkeel_port::{Cluster, LogError, LogParams, LogText, template::Template, util::lock};
+use evenkeel_port::Cluster;
 use futures::{
     FutureExt, Stream,
     future::{BoxFuture, Shared},
@@ -32,12 +31,10 @@ use std::{
     task::{Context, Poll},
     time::Duration,
 };
-use tokio::{
-    sync::{mpsc, oneshot, watch},
-    task::JoinHandle,
-};
+use tokio::{sync::mpsc, task::JoinHandle};
 
-/// A running fleet.
+/// A running fleet. Dropping it leaves the executors running, unless the fleet was built with
+/// [`on_drop`](crate::FleetBuilder::on_drop).
 #[derive(Debug)]
 pub struct Running {
     /// Changes targets, reports on executors, and reads the status.
@@ -97,7 +94,7 @@ fn panic_message(error: tokio::task::JoinError) -> String {
         .unwrap_or_else(|| "no message".to_owned())
 }
 
-/// An event emitted by a running fleet.
+/// An event emitted by a running fleet. `Display` gives one line for a log, whose wording may change.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Event {
     /// A notice for the engine, for example that an executor started or was lost.
@@ -140,19 +137,41 @@ impl Event {
     }
 }
 
+impl fmt::Display for Event {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Notice(notice) => notice.fmt(f),
+            Self::Action { id, action } => write!(f, "action {}: {action}", id.0),
+            Self::Answer { id, outcome } => {
+                let problem = crate::status_lines::outcome_warning(outcome);
+                write!(
+                    f,
+                    "action {}: {}",
+                    id.0,
+                    problem.as_deref().unwrap_or("done")
+                )
+            }
+            Self::Trouble(warning) => warning.fmt(f),
+        }
+    }
+}
+
 /// The fleet's events, in order: a `Stream` that ends when the fleet has ended.
 #[derive(Debug)]
-pub struct Events(pub(super) mpsc::UnboundedReceiver<Event>);
+pub struct Events {
+    pub(super) receiver: mpsc::UnboundedReceiver<Event>,
+    pub(super) _ownership: Ownership,
+}
 
 impl Events {
     /// Waits for the next event. Returns `None` once the fleet has ended. Cancellation-safe.
     pub async fn recv(&mut self) -> Option<Event> {
-        self.0.recv().await
+        self.receiver.recv().await
     }
 
     /// Returns the next event if one is already queued, without waiting.
     pub fn try_recv(&mut self) -> Option<Event> {
-        self.0.try_recv().ok()
+        self.receiver.try_recv().ok()
     }
 }
 
@@ -160,7 +179,7 @@ impl Stream for Events {
     type Item = Event;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Event>> {
-        self.0.poll_recv(context)
+        self.receiver.poll_recv(context)
     }
 }
 
@@ -236,67 +255,41 @@ impl From<Disruption> for Cause {
     }
 }
 
-/// Controls a running fleet: changes targets, reports on executors, and reads the status. Clones
-/// control the same fleet. When the last clone is dropped, the controller stops and the executors
-/// keep running (`shutdown: leave`).
+/// Clones of a handle control the same fleet. When the last one is dropped, the controller stops and
+/// the executors keep running, unless the fleet was built with
+/// [`on_drop`](crate::FleetBuilder::on_drop).
 #[derive(Clone)]
 pub struct Handle {
     pub(super) fleet: Name,
     pub(super) inputs: mpsc::UnboundedSender<Message>,
-    pub(super) status: watch::Receiver<Arc<Status>>,
-    pub(super) details: watch::Receiver<Arc<Details>>,
+    pub(super) status: Published<Arc<Status>>,
+    pub(super) details: Published<Arc<Details>>,
     pub(super) cluster: Arc<dyn Cluster>,
     pub(super) clock: Clock,
     pub(super) pending_reasons: PendingReasons,
     pub(super) numbers: Numbers,
     pub(super) desired: Arc<Mutex<DesiredState>>,
     pub(super) pool_pods: Arc<Mutex<SharedPoolPods>>,
-    /// Closes when the last handle is dropped.
-    pub(super) _alive: Arc<oneshot::Sender<()>>,
+    /// Shuts the fleet down with the last handle. `None` in the handle of the fleet's own task.
+    pub(super) _alive: Option<Arc<DropGuard>>,
+    pub(super) _ownership: Ownership,
 }
 
 impl fmt::Debug for Handle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Handle")
-            .field("status", &*self.status.borrow())
+            .field("status", &self.status.get())
             .finish_non_exhaustive()
     }
 }
 
+/// # What every engine needs
 impl Handle {
-    /// Returns the fleet's name.
-    #[must_use]
-    pub fn fleet(&self) -> &Name {
-        &self.fleet
-    }
-
-    /// Returns a human-readable description of the cluster, such as
-    /// `namespace shop of https://10.0.0.1:6443`.
-    #[must_use]
-    pub fn place(&self) -> Option<String> {
-        self.cluster.place()
-    }
-
-    /// Returns the current time on the controller's clock. All times in a status refer to this
-    /// clock.
-    #[must_use]
-    pub fn now(&self) -> Time {
-        self.clock.now()
-    }
-
-    /// Changes targets, groups and executors in one atomic step.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub fn update(&self, change: DesiredChange) -> Result<(), Closed> {
-        let mut desired = lock(&self.desired);
-        for (group, _) in change.whole.iter().flatten().chain(&change.groups) {
-            desired.origins.record_set(group);
-        }
-        self.change(&mut desired, change)
-    }
-
     /// Sets the desired number of executors in a group.
+    ///
+    /// A lower target removes registered executors only if they are [idle](Self::idle) and the fleet
+    /// was built with [`scale_down_idle`](crate::FleetBuilder::scale_down_idle). To choose them
+    /// yourself, use [`scale_and_release`](Self::scale_and_release).
     ///
     /// # Errors
     /// Fails if the fleet has ended, the group does not exist, or the target is too large.
@@ -304,137 +297,40 @@ impl Handle {
         self.scale_with_removals(group.into(), Some(target), DesiredChange::default())
     }
 
-    /// Adds a group, or updates the target and template of an existing one. Executors with the old
-    /// template are replaced in a rollout. The rest of the group's config is unchanged; use
-    /// [`set_group`](Self::set_group) to change it.
-    ///
-    /// # Errors
-    /// Fails if the fleet has ended or the group is invalid.
-    pub fn add_group(
-        &self,
-        group: impl Into<Group>,
-        target: u64,
-        template: impl Into<Template>,
-    ) -> Result<(), AddError> {
-        let (group, template) = (group.into(), template.into());
-        let mut desired = lock(&self.desired);
-        desired.requests.validate(&group, &template)?;
-        if !desired.groups.contains_key(&group) {
-            // The controller may still have the config of a removed group with this name, which the
-            // shell has dropped. Overwrite it.
-            let requests = &desired.requests;
-            let group_config = requests.config.group(&group).clone();
-            let path = requests.claim_paths.get(&group).cloned();
-            self.set_group_config(&mut desired, &group, group_config, path)?;
-        }
-        let desired_group = DesiredGroup {
-            target,
-            maximum: desired
-                .groups
-                .get(&group)
-                .and_then(|desired_group| desired_group.maximum),
-            template: template.hash(),
-        };
-        self.derive_fallbacks(&mut desired, &group, &template)?;
-        desired.origins.record_set(&group);
-        Ok(self.submit_group(&mut desired, group, template, desired_group)?)
-    }
-
-    /// Starts a rollout that replaces all executors of a group with new ones from the same
-    /// template. While the group's `roll.on_change` is false, they are only marked as outdated.
-    ///
-    /// # Errors
-    /// Fails if the fleet has ended or the group does not exist.
-    pub fn roll(&self, group: impl Into<Group>) -> Result<(), ScaleError> {
-        let group = group.into();
-        let mut desired = lock(&self.desired);
-        let Some(primary) = desired.template(&group).cloned() else {
-            return Err(ScaleError::NoSuchGroup(group.to_string()));
-        };
-        let fallbacks = desired.fallbacks(&group);
-        let fallbacks = fallbacks.iter().map(|(_, template)| template);
-        desired
-            .rolls
-            .begin(group.clone(), fallbacks.chain([&primary]));
-        Ok(self.resubmit_group(&mut desired, group)?)
-    }
-
-    /// Resumes rollouts started by another controller. Called after acquiring the Lease.
-    pub(super) fn resume_rollouts(&self, rolls: Rolls) -> Result<(), Closed> {
-        let mut desired = lock(&self.desired);
-        let DesiredState {
-            rolls: own_rolls,
-            groups: desired_groups,
-            ..
-        } = &mut *desired;
-        let mut groups = own_rolls.merge_newer(rolls, desired_groups).into_iter();
-        groups.try_for_each(|group| self.resubmit_group(&mut desired, group))
-    }
-
-    pub(super) fn rolls(&self) -> Rolls {
-        lock(&self.desired).rolls.clone()
-    }
-
-    /// Resubmits a group's templates after a rollout has changed their hashes.
-    fn resubmit_group(&self, desired: &mut DesiredState, group: Group) -> Result<(), Closed> {
-        self.map_fallbacks(desired, &group, Template::clone)?;
-        let desired_group = desired.groups.get(&group).cloned();
-        match desired_group.zip(desired.template(&group).cloned()) {
-            Some((desired_group, template)) => {
-                self.submit_group(desired, group, template, desired_group)
-            }
-            None => Ok(()),
-        }
-    }
-
-    fn submit_group(
-        &self,
-        desired: &mut DesiredState,
-        group: Group,
-        template: Template,
-        mut desired_group: DesiredGroup,
-    ) -> Result<(), Closed> {
-        desired_group.template = desired.add_template(&group, template);
-        let mut change = DesiredChange::default();
-        change.groups.insert(group, desired_group);
-        self.change(desired, change)
-    }
-
-    /// Submits a change that `edit` fills in.
-    fn update_with(&self, edit: impl FnOnce(&mut DesiredChange)) -> Result<(), Closed> {
-        let mut change = DesiredChange::default();
-        edit(&mut change);
-        self.update(change)
-    }
-
-    /// Records `change` and sends it to the controller. The caller holds the lock, so changes are
-    /// recorded and sent in the same order.
-    pub(super) fn change(
-        &self,
-        desired: &mut DesiredState,
-        change: DesiredChange,
-    ) -> Result<(), Closed> {
-        desired.apply(&change);
-        self.send_input(Input::Desired(desired.rolls.apply_to_change(change)))
-    }
-
-    /// Drains these executors, then deletes them. The target stays, so they are replaced; to lower
-    /// it in the same step, use [`scale_and_release`](Self::scale_and_release).
+    /// Reports that an executor has connected or reconnected to the engine. If the executor is
+    /// already being deleted, the engine receives [`Notice::Refuse`].
     ///
     /// # Errors
     /// The fleet has ended.
-    pub fn release(&self, executors: impl IntoIterator<Item = ExecutorId>) -> Result<(), Closed> {
-        self.update_with(|change| change.release.extend(executors))
+    pub fn registered(&self, executor: ExecutorId) -> Result<(), Closed> {
+        self.send_input(Input::from(EngineReport::Registered(executor)))
     }
 
-    /// Deletes these executors without draining. Their pods' grace period still applies. The target
-    /// is unchanged, so they are replaced; to lower it in the same step, use
-    /// [`scale_and_kill`](Self::scale_and_kill).
+    /// Reports that an executor has work again.
     ///
     /// # Errors
     /// The fleet has ended.
-    pub fn kill(&self, executors: impl IntoIterator<Item = ExecutorId>) -> Result<(), Closed> {
-        self.update_with(|change| change.kill = kill_requests(executors))
+    pub fn busy(&self, executor: ExecutorId) -> Result<(), Closed> {
+        self.send_input(Input::from(EngineReport::Busy(executor)))
+    }
+
+    /// Reports that an executor has no work. When a scale-down removes idle executors, those with a
+    /// higher `keep` are removed last.
+    ///
+    /// # Errors
+    /// The fleet has ended.
+    pub fn idle(&self, executor: ExecutorId, keep: i32) -> Result<(), Closed> {
+        self.send_input(Input::from(EngineReport::Idle { executor, keep }))
+    }
+
+    /// Reports that an executor has finished its work after [`Notice::Drain`] and can be deleted.
+    /// Call this immediately for an executor that has no work or is not connected; otherwise it is
+    /// deleted only after `drain_timeout`.
+    ///
+    /// # Errors
+    /// The fleet has ended.
+    pub fn drained(&self, executor: ExecutorId) -> Result<(), Closed> {
+        self.send_input(Input::from(EngineReport::Drained(executor)))
     }
 
     /// Reports that the engine has lost an executor because its connection broke or it hangs.
@@ -450,48 +346,6 @@ impl Handle {
         self.failed_within(executor, reason, DEFAULT_EXIT_WAIT)
     }
 
-    /// Like [`failed`](Self::failed), but waits for `within` instead of 5 seconds. With zero, the
-    /// executor is killed immediately.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub fn failed_within(
-        &self,
-        executor: ExecutorId,
-        reason: impl Into<Name>,
-        within: Duration,
-    ) -> Result<(), Closed> {
-        self.send(Message::Lost {
-            executor,
-            reason: reason.into(),
-            within,
-        })
-    }
-
-    /// Removes a group. Its executors are drained, then deleted.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub fn remove_group(&self, group: impl Into<Group>) -> Result<(), Closed> {
-        self.update_with(|change| change.remove.extend([group.into()]))
-    }
-
-    /// Suspends the fleet, which releases all executors, or resumes it.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub fn suspend(&self, suspend: bool) -> Result<(), Closed> {
-        self.update_with(|change| change.suspend = Some(suspend))
-    }
-
-    /// Resumes creating executors after too many failures have halted the fleet.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub fn resume(&self) -> Result<(), Closed> {
-        self.update_with(|change| change.resume_after_halt = true)
-    }
-
     /// Shuts the fleet down. `mode` determines what happens to its executors.
     ///
     /// # Errors
@@ -500,169 +354,22 @@ impl Handle {
         self.update_with(|change| change.shutdown = Some(mode))
     }
 
-    /// Returns the default shutdown mode, which `evenkeel stop` uses when no mode is given. See
-    /// [`default_shutdown`](super::FleetBuilder::default_shutdown).
-    #[must_use]
-    pub fn default_shutdown(&self) -> Option<Shutdown> {
-        lock(&self.desired).default_shutdown
+    /// Submits a change that `edit` fills in.
+    pub(super) fn update_with(&self, edit: impl FnOnce(&mut DesiredChange)) -> Result<(), Closed> {
+        let mut change = DesiredChange::default();
+        edit(&mut change);
+        self.update(change)
     }
 
-    /// Sets the default shutdown mode, which `evenkeel stop` uses when no mode is given.
-    pub fn set_default_shutdown(&self, mode: Shutdown) {
-        lock(&self.desired).default_shutdown = Some(mode);
-    }
-
-    /// Returns the mode of the shutdown in progress, regardless of what requested it, or `None` if
-    /// the fleet is not shutting down.
-    #[must_use]
-    pub fn requested_shutdown(&self) -> Option<Shutdown> {
-        lock(&self.desired).shutdown
-    }
-
-    /// Returns whether the fleet is shutting down because no executor had work for `max_idle`.
-    #[must_use]
-    pub fn has_idled_out(&self) -> bool {
-        lock(&self.desired).idled_out
-    }
-
-    pub(super) fn record_idle_shutdown(&self, mode: Option<Shutdown>) {
-        let mut desired = lock(&self.desired);
-        desired.idled_out = desired.shutdown.is_none();
-        desired.shutdown = desired.shutdown.max(mode);
-    }
-
-    /// Reports on many executors in one call.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub fn report(&self, reports: impl IntoIterator<Item = EngineReport>) -> Result<(), Closed> {
-        let is_allowed = |report: &EngineReport| match report {
-            EngineReport::Metric { name, .. } => !name.starts_with(EngineReport::CLUSTER),
-            _ => true,
-        };
-        let mut reports = reports.into_iter().filter(is_allowed);
-        reports.try_for_each(|report| self.send_input(Input::from(report)))
-    }
-
-    /// Reports that an executor has connected or reconnected to the engine. If the executor is
-    /// already being deleted, the engine receives [`Notice::Refuse`].
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub fn registered(&self, executor: ExecutorId) -> Result<(), Closed> {
-        self.send_input(Input::from(EngineReport::Registered(executor)))
-    }
-
-    /// Reports that an executor has no work. When a scale-down removes idle executors, those with a
-    /// higher `keep` are removed last.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub fn idle(&self, executor: ExecutorId, keep: i32) -> Result<(), Closed> {
-        self.send_input(Input::from(EngineReport::Idle { executor, keep }))
-    }
-
-    /// Reports that an executor has work again.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub fn busy(&self, executor: ExecutorId) -> Result<(), Closed> {
-        self.send_input(Input::from(EngineReport::Busy(executor)))
-    }
-
-    /// Reports that an executor has finished its work after [`Notice::Drain`] and can be deleted.
-    /// Call this immediately for an executor that has no work or is not connected; otherwise it is
-    /// deleted only after `drain_timeout`.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub fn drained(&self, executor: ExecutorId) -> Result<(), Closed> {
-        self.send_input(Input::from(EngineReport::Drained(executor)))
-    }
-
-    /// Reports a metric for an executor: `memory` (in bytes, used by `resize`), `oom_kills` (the
-    /// number of its processes killed so far, used by `more_memory_for_all`), `tasks` (the number
-    /// completed so far), or a metric named in the group's `roll.policy`. Other metrics are
-    /// ignored.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub fn metric(
+    /// Records `change` and sends it to the controller. The caller holds the lock, so changes are
+    /// recorded and sent in the same order.
+    pub(super) fn change(
         &self,
-        executor: ExecutorId,
-        name: impl Into<Name>,
-        value: i64,
+        desired: &mut DesiredState,
+        change: DesiredChange,
     ) -> Result<(), Closed> {
-        self.report([EngineReport::Metric {
-            executor,
-            name: name.into(),
-            value,
-        }])
-    }
-
-    /// Reports that an executor is about to be lost, for example because its spot instance is being
-    /// reclaimed. The executor is drained immediately. `within` is the time remaining, if known.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub fn disrupted(
-        &self,
-        executor: ExecutorId,
-        reason: Disruption,
-        within: Option<Duration>,
-    ) -> Result<(), Closed> {
-        let deadline = within.map(|within| {
-            let millis = u64::try_from(within.as_millis()).unwrap_or(u64::MAX);
-            self.clock.now().after(Span(millis))
-        });
-        self.send_input(Input::from(EngineReport::Disrupted {
-            executor,
-            reason: reason.into(),
-            deadline,
-        }))
-    }
-
-    /// Returns the last lines of an executor's output if they are available without an API request,
-    /// as they are for local processes.
-    pub async fn log_tail(&self, executor: ExecutorId) -> Option<String> {
-        let pod = executor.pod_name(&self.fleet);
-        self.cluster.log_tail(&pod).await
-    }
-
-    /// Reads an executor's output. With [`LogParams::follow`], streams it until the executor exits.
-    ///
-    /// # Errors
-    /// Fails if there is no output yet or the cluster rejects the request.
-    pub async fn log(&self, executor: ExecutorId, options: LogParams) -> Result<LogText, LogError> {
-        let pod = executor.pod_name(&self.fleet);
-        self.cluster.log(&pod, options).await
-    }
-
-    /// Returns the executor's number: an integer below 2^31, also set as `EVENKEEL_EXECUTOR_NUMBER`
-    /// in its environment. Returns `None` if the executor has not been created yet or was created
-    /// by an older version.
-    ///
-    /// A number is never reused by any fleet with this name. To guarantee that, calling this method
-    /// causes the fleet's Lease to be kept after the fleet ends.
-    #[must_use]
-    pub fn number_of(&self, executor: ExecutorId) -> Option<u32> {
-        self.numbers.mark_in_use();
-        self.numbers.number_of(executor)
-    }
-
-    /// Like [`number_of`](Self::number_of), but for display only: it does not cause the Lease to be
-    /// kept after the fleet ends.
-    #[must_use]
-    pub fn display_number(&self, executor: ExecutorId) -> Option<u32> {
-        self.numbers.number_of(executor)
-    }
-
-    /// Returns the executor with this number. Like [`number_of`](Self::number_of), this causes the
-    /// Lease to be kept after the fleet ends.
-    #[must_use]
-    pub fn executor_of(&self, number: u32) -> Option<ExecutorId> {
-        self.numbers.mark_in_use();
-        self.numbers.executor(number)
+        desired.apply(&change);
+        self.send_input(Input::Desired(desired.rolls.apply_to_change(change)))
     }
 
     fn send_input(&self, input: Input) -> Result<(), Closed> {
@@ -681,3 +388,12 @@ pub fn kill_requests(
     let executors = executors.into_iter();
     executors.map(|id| (id, KillReason::Asked)).collect()
 }
+
+// The documentation lists the groups of methods in the order of these declarations.
+pub(super) mod wait;
+
+mod removal;
+mod reports;
+
+mod executors;
+mod lifecycle;

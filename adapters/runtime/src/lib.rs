@@ -1,21 +1,25 @@
 //! The runtime: an async task that executes the outputs of a
 //! [`Controller`](evenkeel_core::Controller) on a cluster, and feeds the results back to it.
-//! [`Handle`] is the engine's side. Users know this crate as `evenkeel::shell`, which documents its
+//! [`Handle`] is the engine's side. Users know this crate as `evenkeel::runtime`, which documents its
 //! guarantees.
+
+// This comes first, so that the documentation of `Handle` starts with its essential methods.
+mod handle;
 
 pub mod autoscale;
 mod builder;
 #[doc(hidden)]
 pub mod compat;
 mod diagnostic;
+mod drop_guard;
 pub mod explanations;
 mod groups;
-mod handle;
 pub mod json;
 mod lease;
 mod pod_names;
 #[doc(hidden)]
 pub mod pool;
+mod published;
 mod query;
 mod record;
 mod reporting;
@@ -26,13 +30,13 @@ mod task;
 #[cfg(feature = "tokens")]
 #[doc(hidden)]
 pub mod token;
-mod work;
 
 pub use builder::{Fleet, FleetBuilder, StartError};
 pub use diagnostic::{Budget, Diagnostic, Operation, Warning};
 pub use groups::{GroupSpec, desired::GroupError};
 pub use handle::{
     AddError, Closed, Disruption, Event, Events, Handle, NotReached, RunError, Running, ScaleError,
+    wait::WaitError,
 };
 pub use lease::identity::Identity;
 pub use record::{

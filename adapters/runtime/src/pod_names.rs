@@ -241,6 +241,14 @@ impl Cluster for NumberedPods {
         self.cluster.place()
     }
 
+    fn wall_clock(&self) -> jiff::Timestamp {
+        self.cluster.wall_clock()
+    }
+
+    fn driver_name(&self) -> Option<String> {
+        self.cluster.driver_name()
+    }
+
     fn runs_processes(&self) -> bool {
         self.cluster.runs_processes()
     }

@@ -1,7 +1,7 @@
 //! The methods of [`Handle`] that query a fleet's status.
 
 use super::{
-    handle::{Closed, Handle, NotReached},
+    handle::{Closed, Handle},
     record::buffer::Flight,
     reporting::{costs, pending_reasons::Reasons},
     task::message::{Message, query},
@@ -12,19 +12,68 @@ use evenkeel_port::util::lock;
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::watch;
 
+/// # Read the status
 impl Handle {
     /// Returns a receiver for the latest status and its updates. Even the first status includes
     /// every configured group.
+    ///
+    /// Receivers wake in the order of these calls. tokio wakes the clones of one receiver in a random
+    /// order, so call this once for each task if a simulated run must repeat.
     #[must_use]
     pub fn status(&self) -> watch::Receiver<Arc<Status>> {
-        self.status.clone()
+        self.status.subscribe()
+    }
+
+    /// Returns the full fleet status, including pending reasons and costs, as served by the control
+    /// API. After the fleet has ended, returns the last status without those details.
+    pub async fn fleet_status(&self) -> FleetStatus {
+        let response = query(&self.inputs, Message::SnapshotAndStatus).await.ok();
+        let (status, details) = match &response {
+            Some((_, status, details)) => (status.clone(), details.clone()),
+            None => (self.status.get(), self.details.get()),
+        };
+        let mut fleet_status = FleetStatus {
+            fleet: self.fleet.clone(),
+            place: self.place(),
+            now: self.now(),
+            at_target: status.at_target,
+            shutdown: self.default_shutdown(),
+            groups: group_views(&status, &details, &self.queued()),
+            problems: details.problems.iter().map(Into::into).collect(),
+            findings: status.findings.iter().cloned().collect(),
+            ..FleetStatus::default()
+        };
+        if let Some((snapshot, ..)) = response {
+            self.add_snapshot_details(&mut fleet_status, &status, &snapshot);
+        }
+        fleet_status
+    }
+
+    /// Returns the fleet's name.
+    #[must_use]
+    pub fn fleet(&self) -> &Name {
+        &self.fleet
+    }
+
+    /// Returns a human-readable description of the cluster, such as
+    /// `namespace shop of https://10.0.0.1:6443`.
+    #[must_use]
+    pub fn place(&self) -> Option<String> {
+        self.cluster.place()
+    }
+
+    /// Returns the current time on the controller's clock. All times in a status refer to this
+    /// clock.
+    #[must_use]
+    pub fn now(&self) -> Time {
+        self.clock.now()
     }
 
     /// Returns a receiver for the details of the latest status: the precise reasons why groups have
     /// not converged, and problems that are not findings.
     #[must_use]
     pub fn details(&self) -> watch::Receiver<Arc<Details>> {
-        self.details.clone()
+        self.details.subscribe()
     }
 
     /// Returns the groups of a recent `status` with their precise reasons and queued executors.
@@ -32,54 +81,8 @@ impl Handle {
     /// messages, blocks, pool waits, costs and the numbers of busy and idle workers.
     #[must_use]
     pub fn group_views(&self, status: &Status) -> BTreeMap<Group, GroupView> {
-        let details = self.details.borrow().clone();
+        let details = self.details.get();
         group_views(status, &details, &self.queued())
-    }
-
-    /// Waits until `reached` returns true for the status. Cancellation-safe.
-    ///
-    /// # Errors
-    /// Fails if the fleet ends first.
-    pub async fn wait_until(
-        &self,
-        reached: impl FnMut(&Arc<Status>) -> bool,
-    ) -> Result<Arc<Status>, NotReached> {
-        let mut status = self.status.clone();
-        let reached = status.wait_for(reached).await;
-        Ok(reached.map_err(|_| NotReached)?.clone())
-    }
-
-    /// Waits until every group has reached its most recently set target. Cancellation-safe.
-    ///
-    /// # Errors
-    /// Fails if the fleet ends first.
-    pub async fn wait_until_at_target(&self) -> Result<Arc<Status>, NotReached> {
-        // Wait for the task to process all earlier commands. Comparing targets is not enough,
-        // because a rollout or a group removal does not change any.
-        self.snapshot().await.map_err(|_| NotReached)?;
-        self.wait_until(|status| status.at_target && self.has_latest_targets(status))
-            .await
-    }
-
-    /// Returns whether `status` reflects the most recently set targets. The status lags slightly
-    /// behind them.
-    fn has_latest_targets(&self, status: &Status) -> bool {
-        lock(&self.desired)
-            .groups
-            .iter()
-            .all(|(group, desired_group)| {
-                let group_status = status.groups.get(group);
-                group_status.map_or(0, |group_status| group_status.target) == desired_group.target
-            })
-    }
-
-    /// Returns the cluster's explanation of why an executor is not running, such as an image pull
-    /// error. Returns `None` if the executor is running or no reason is known.
-    #[must_use]
-    pub fn waits_for(&self, executor: ExecutorId) -> Option<String> {
-        self.pending_reasons
-            .reason_for(executor)
-            .map(|reason| reason.says)
     }
 
     /// Records the report of an executor that is an `evenkeel hire` process. Ignores the report of
@@ -121,31 +124,6 @@ impl Handle {
     ) -> impl Fn() -> BTreeMap<(Group, evenkeel_core::plan::Unmet), String> + Send + use<> {
         let pending_reasons = self.pending_reasons.clone();
         move || pending_reasons.refusals()
-    }
-
-    /// Returns the full fleet status, including pending reasons and costs, as served by the control
-    /// API. After the fleet has ended, returns the last status without those details.
-    pub async fn fleet_status(&self) -> FleetStatus {
-        let response = query(&self.inputs, Message::SnapshotAndStatus).await.ok();
-        let (status, details) = match &response {
-            Some((_, status, details)) => (status.clone(), details.clone()),
-            None => (self.status.borrow().clone(), self.details.borrow().clone()),
-        };
-        let mut fleet_status = FleetStatus {
-            fleet: self.fleet.clone(),
-            place: self.place(),
-            now: self.now(),
-            at_target: status.at_target,
-            shutdown: self.default_shutdown(),
-            groups: group_views(&status, &details, &self.queued()),
-            problems: details.problems.iter().map(Into::into).collect(),
-            findings: status.findings.iter().cloned().collect(),
-            ..FleetStatus::default()
-        };
-        if let Some((snapshot, ..)) = response {
-            self.add_snapshot_details(&mut fleet_status, &status, &snapshot);
-        }
-        fleet_status
     }
 
     /// Adds pending reasons, blocks, costs, excluded nodes and active fallbacks from `snapshot` to

@@ -14,13 +14,8 @@ use ballista_scheduler::{
 };
 use datafusion_proto::protobuf::{LogicalPlanNode, PhysicalPlanNode};
 use evenkeel::{
-    Event, Fleet, PodTemplate,
-    api::labels,
-    autoscale::{Autoscaler, Load, Needed},
-    core::{ExecutorId, Span, config::*, input::Shutdown, output::Notice},
-    kube::{KubeCluster, KubeOptions},
-    port::Cluster,
-    process::ProcessCluster,
+    Autoscaler, Cluster, Config, Event, ExecutorId, Fleet, KubeCluster, KubeOptions, Load, Needed,
+    Notice, PodTemplate, ProcessCluster, Shutdown, api::labels,
 };
 use serde_json::json;
 use std::{net::SocketAddr, path::Path, sync::Arc, time::Duration};
@@ -28,7 +23,7 @@ use std::{net::SocketAddr, path::Path, sync::Arc, time::Duration};
 const FLEET: &str = "ballista";
 const EXECUTORS: &str = "executors";
 /// How long an idle executor is kept. This is also how long a client has to fetch its results.
-const IDLE: Span = Span::seconds(10);
+const IDLE: Duration = Duration::from_secs(10);
 
 type Scheduler = SchedulerServer<LogicalPlanNode, PhysicalPlanNode>;
 
@@ -59,15 +54,14 @@ pub(crate) async fn run(
         "metadata": {"annotations": {labels::OWN_FOLDER: "true"}},
         "spec": {"containers": [container]},
     }))?;
-    let mut config = evenkeel::defaults::config();
-    config.other_groups.shrink = Shrink::Idle { timeout: IDLE };
+    let mut config = Config::default();
     // A draining executor stays for as long as other executors need its files.
-    config.shrinking.drain_timeout = Span::seconds(3600);
-    // Back off instead of halting, because no operator would resume this service.
-    config.failing.on_max_failures = FailurePolicy::BackOff;
+    config.shrinking.drain_timeout = Duration::from_secs(3600).into();
     let (fleet, mut events, ended) = Fleet::builder(FLEET)
         .config(config)
         .group(EXECUTORS, 0, template)
+        .scale_down_idle(IDLE)
+        .on_drop(Shutdown::Delete)
         .url(address.to_string())
         .owner(owner)
         .start(cluster)?
@@ -99,7 +93,7 @@ pub(crate) async fn run(
 
     let autoscaler = Autoscaler::new(TASKS).at_most(max_executors);
     // A new executor takes about a second to start its first task.
-    let mut autoscaler = autoscaler.start_up(Span::seconds(1)).idle(IDLE);
+    let mut autoscaler = autoscaler.start_up(Duration::from_secs(1)).idle(IDLE);
     let mut tick = tokio::time::interval(Duration::from_millis(200));
     loop {
         tokio::select! {
@@ -110,7 +104,7 @@ pub(crate) async fn run(
             }
             event = events.recv() => match event {
                 Some(Event::Notice(notice)) => handle_notice(notice, &scheduler).await?,
-                Some(_) => {}
+                Some(warning) => eprintln!("{warning}"),
                 None => return Ok(ended.await?),
             },
             served = &mut service => return Ok(served??),
@@ -155,7 +149,7 @@ async fn handle_notice(notice: Notice, scheduler: &Scheduler) -> Outcome {
             cause,
             evidence,
         } => {
-            eprintln!("lost {executor}: {}", cause.name());
+            eprintln!("lost {executor}: {cause}");
             if let Some(message) = &evidence.message {
                 eprintln!("  {message}");
             }
@@ -166,6 +160,7 @@ async fn handle_notice(notice: Notice, scheduler: &Scheduler) -> Outcome {
             // Ballista reschedules the executor's unfinished tasks and recomputes its lost output.
             scheduler.executor_stopped(lost).await?;
         }
+        Notice::Halted => return Err("too many executors have failed".into()),
         _ => {}
     }
     Ok(())

@@ -2,9 +2,8 @@
 
 use clap::Parser;
 use evenkeel::{
-    Event, Fleet,
+    Config, EngineMode, Event, Fleet, Notice, Shutdown,
     backend::{BackendCluster, JobTemplate, Options},
-    core::{Config, config::EngineMode, input::Shutdown, output::Notice},
 };
 use slurm_fleet::Slurm;
 use std::{error::Error, path::PathBuf, process::ExitCode, sync::Arc, time::Duration};
@@ -49,8 +48,7 @@ fn print(event: &Event) {
             Some(code) => println!("{executor} lost: {}, exit code {code}", cause.name()),
             None => println!("{executor} lost: {}", cause.name()),
         },
-        Event::Notice(notice) => println!("{notice:?}"),
-        event => event.diagnostic().iter().for_each(|it| println!("{it}")),
+        event => println!("{event}"),
     }
 }
 

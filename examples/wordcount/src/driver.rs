@@ -7,14 +7,9 @@ use crate::{
     work::{Part, Work},
 };
 use evenkeel::{
-    Event, Fleet, Handle, PodTemplate,
-    autoscale::Autoscaler,
-    core::{ExecutorId, Span, config::Shrink, input::Shutdown, output::Notice},
-    kube::{KubeCluster, KubeOptions},
-    port::Cluster,
-    process::ProcessCluster,
+    Autoscaler, Cluster, Event, ExecutorId, Fleet, Handle, KubeCluster, KubeOptions, Notice,
+    PodTemplate, ProcessCluster, Shutdown,
 };
-use serde_json::{Value, json};
 use std::{
     collections::BTreeSet,
     error::Error,
@@ -66,18 +61,10 @@ pub(crate) async fn run(cli: &Cli) -> Result<(), Box<dyn Error>> {
             Arc::new(cluster)
         }
     };
-    let mut config = evenkeel::defaults::config();
-    // Tolerate any number of killed workers instead of halting the fleet (FAIL-1).
-    config.failing.max_failures = Some(1_000_000);
-    let mut group = evenkeel::defaults::group();
-    // When scaling down, remove workers that have been idle for a while.
-    group.shrink = Shrink::Idle {
-        timeout: Span::seconds(1),
-    };
     let mut fleet = Fleet::builder(FLEET)
-        .config(config)
         .group(WORKERS, 0, template(cli)?)
-        .group_config(WORKERS, group)
+        .scale_down_idle(Duration::from_secs(1))
+        .on_drop(Shutdown::Delete)
         .url(listener.local_addr()?.to_string())
         .owner(owner)
         .start(cluster)?;
@@ -98,7 +85,7 @@ pub(crate) async fn run(cli: &Cli) -> Result<(), Box<dyn Error>> {
             }
             event = fleet.events.recv() => match event {
                 Some(Event::Notice(notice)) => driver.on_notice(&notice),
-                Some(_) => {}
+                Some(warning) => eprintln!("{warning}"),
                 None => break,
             },
             () = driver.changed.notified() => {}
@@ -117,13 +104,15 @@ pub(crate) async fn run(cli: &Cli) -> Result<(), Box<dyn Error>> {
 }
 
 fn template(cli: &Cli) -> Result<PodTemplate, Box<dyn Error>> {
-    let (image, program): (Value, Value) = match cli.cluster {
-        ClusterKind::Process => (json!("none"), json!(std::env::current_exe()?)),
-        ClusterKind::Kube => (json!(cli.image), json!("/wordcount")),
+    let program = match cli.cluster {
+        ClusterKind::Process => std::env::current_exe()?.display().to_string(),
+        ClusterKind::Kube => "/wordcount".to_owned(),
     };
-    let container = json!({"name": "worker", "image": image, "command": [program, "worker"]});
-    let pod = json!({"spec": {"containers": [container]}});
-    Ok(PodTemplate::from_value(pod)?)
+    let image = cli.image.as_deref().unwrap_or("none");
+    Ok(PodTemplate::from_command(
+        image,
+        [program.as_str(), "worker"],
+    )?)
 }
 
 impl Driver {
@@ -140,9 +129,8 @@ impl Driver {
                 lock(&self.draining).insert(*executor);
                 self.changed.notify_waiters();
             }
-            Notice::Lost {
-                executor, cause, ..
-            } => eprintln!("lost {executor}: {}", cause.name()),
+            Notice::Lost { .. } => eprintln!("{notice}"),
+            Notice::Halted => *lock(&self.fatal_error) = Some(notice.to_string()),
             _ => {}
         }
     }

@@ -2,7 +2,7 @@
 //! `tr -s '[:space:]' '\n' | sort | uniq -c`.
 //!
 //! `wordcount FILE…` is the driver. Its workers run this same program, as local processes or, with
-//! `--cluster kube --image IMAGE`, as pods. The counts stay correct no matter how often workers are
+//! `--cluster kube --image IMAGE`, as pods. The counts stay correct even if some of the workers are
 //! killed.
 
 mod driver;

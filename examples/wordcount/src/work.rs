@@ -1,6 +1,6 @@
 //! Tracks the work: the file parts that remain to be counted, and the counts so far.
 
-use evenkeel::autoscale::Load;
+use evenkeel::Load;
 use std::{
     collections::{BTreeMap, VecDeque},
     fs::File,

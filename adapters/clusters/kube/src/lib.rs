@@ -28,6 +28,8 @@ mod watch;
 pub use compat::*;
 pub use config::{ConnectError, KubeOptions, Unreachable};
 pub use dry_run::Verdict;
+#[doc(no_inline)]
+pub use kube::Client;
 pub use owner::{OwnerError, driver_pod};
 pub use version::missing_features;
 
@@ -129,7 +131,7 @@ pub struct KubeCluster {
 impl std::panic::RefUnwindSafe for KubeCluster {}
 
 impl KubeCluster {
-    /// Wraps an existing kube-rs client.
+    /// Wraps an existing [`Client`], which must be from version 5 of the crate `kube`.
     ///
     /// Disable the client's retries (`Config::default_retry`), or creates may be repeated without
     /// the controller's knowledge. Unlike with [`connect`](Self::connect), the client is not

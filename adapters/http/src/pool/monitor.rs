@@ -39,6 +39,7 @@ pub(super) async fn run(
         };
         sleep(MIN_INTERVAL).await;
         tokio::select! {
+            biased;
             result = status.changed() => if result.is_err() {
                 return;
             },

@@ -58,6 +58,49 @@ pub struct PodTemplate {
 }
 
 impl PodTemplate {
+    /// Creates a template with one container, which runs the image's entrypoint. For environment
+    /// variables and resources, use a [`ShortTemplate`].
+    ///
+    /// # Errors
+    /// The image is empty.
+    pub fn from_image(image: impl Into<String>) -> Result<Self, TemplateError> {
+        Self::from_command(image, Vec::<String>::new())
+    }
+
+    /// Creates a template with one container, which runs `command`: a program and its arguments. A
+    /// local process ignores the image.
+    ///
+    /// # Errors
+    /// The image is empty.
+    pub fn from_command(
+        image: impl Into<String>,
+        command: impl IntoIterator<Item = impl Into<String>>,
+    ) -> Result<Self, TemplateError> {
+        let short = ShortTemplate {
+            image: image.into(),
+            command: command.into_iter().map(Into::into).collect(),
+            ..ShortTemplate::default()
+        };
+        short.ordinary()
+    }
+
+    /// Creates a template from a value of any version of `k8s-openapi`: a `PodTemplateSpec`, a
+    /// `PodSpec`, a `Pod`, or a workload such as a `Deployment` or a `Job`.
+    ///
+    /// # Errors
+    /// The value is none of these, or [`from_value`](Self::from_value) rejects its template.
+    pub fn from_k8s(object: &impl serde::Serialize) -> Result<Self, TemplateError> {
+        let value = serde_json::to_value(object).map_err(|_| TemplateError {
+            field: FieldPath::default(),
+            problem: TemplateProblem::NotAMap,
+        })?;
+        Self::from_value(match object::kind_of(&value) {
+            Some(_) => object::template_in(&value).unwrap_or(value),
+            None if value.get("containers").is_some() => serde_json::json!({"spec": value}),
+            None => value,
+        })
+    }
+
     /// Validates a PodTemplateSpec given as JSON.
     ///
     /// # Errors

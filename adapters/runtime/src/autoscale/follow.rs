@@ -2,29 +2,18 @@
 //! drained.
 
 use super::{Autoscaler, Load};
-use crate::{Closed, Handle, ScaleError};
-use evenkeel_core::{ExecutorId, Group, input::EngineReport};
+use crate::{Diagnostic, Handle, ScaleError, task::message::Message};
+use evenkeel_core::{
+    ExecutorId, Group,
+    config::{EngineMode, Shrink},
+    input::EngineReport,
+};
+use evenkeel_port::util::lock;
 use std::collections::BTreeSet;
 
 /// The executors that are running a task, or hold data that other tasks still read, such as shuffle
 /// files.
 pub type Needed = BTreeSet<ExecutorId>;
-
-impl Handle {
-    /// Returns the executors that must get no new tasks because they are draining or being deleted.
-    /// An engine can call this whenever it assigns tasks, instead of tracking
-    /// [`Notice::Drain`](evenkeel_core::output::Notice::Drain).
-    ///
-    /// # Errors
-    /// The fleet has shut down.
-    pub async fn leaving(&self) -> Result<BTreeSet<ExecutorId>, Closed> {
-        let fleet = self.snapshot().await?;
-        let leaving = fleet
-            .executors()
-            .filter(|(_, state)| state.leaves_by().is_some());
-        Ok(leaving.map(|(executor, _)| executor).collect())
-    }
-}
 
 impl Autoscaler {
     /// Sets the group's [target](Self::target) and reports the state of its executors. Those in
@@ -32,7 +21,9 @@ impl Autoscaler {
     /// drained once it is no longer needed. Do not call [`Handle::busy`], [`Handle::idle`] or
     /// [`Handle::drained`] for this group yourself.
     ///
-    /// Idle executors are removed if the group has `scale_down: idle`. Do not assign tasks to
+    /// Idle executors are removed only if the fleet was built with
+    /// [`scale_down_idle`](crate::FleetBuilder::scale_down_idle), or the group has `scale_down: idle`.
+    /// Otherwise the fleet warns once, with [`Diagnostic::ScaleDownDisabled`]. Do not assign tasks to
     /// executors that are [leaving](Handle::leaving).
     ///
     /// # Errors
@@ -50,6 +41,7 @@ impl Autoscaler {
             *state.group() == group && state.is_registered() && !state.has_ended()
         });
         let (mut reports, mut leaving) = (Vec::new(), BTreeSet::new());
+        let (mut staying, mut has_idle) = (0, false);
         for (executor, state) in members {
             let needed = needed.contains(&executor);
             if state.leaves_by().is_some() {
@@ -59,6 +51,9 @@ impl Autoscaler {
                     reports.push(EngineReport::Drained(executor));
                 }
                 leaving.insert(executor);
+            } else {
+                staying += 1;
+                has_idle |= !needed;
             }
             match (needed, state.is_idle()) {
                 (true, true) => reports.push(EngineReport::Busy(executor)),
@@ -69,9 +64,14 @@ impl Autoscaler {
         self.leaving = leaving;
         handle.report(reports)?;
         let target = self.target(handle.now(), load);
+        if has_idle && staying > target && !self.has_warned && keeps_idle(handle, &group) {
+            self.has_warned = true;
+            let group = group.clone();
+            handle.send(Message::Diagnostic(Diagnostic::ScaleDownDisabled { group }))?;
+        }
         let current_target = handle
-            .status()
-            .borrow()
+            .status
+            .get()
             .groups
             .get(&group)
             .map(|status| status.target);
@@ -81,4 +81,10 @@ impl Autoscaler {
             false => handle.scale(group, target),
         }
     }
+}
+
+/// Returns whether a lower target leaves the group's idle executors running.
+fn keeps_idle(handle: &Handle, group: &str) -> bool {
+    let config = &lock(&handle.desired).requests.config;
+    config.engine == EngineMode::Registering && config.group(group).shrink == Shrink::Asked
 }

@@ -54,6 +54,8 @@ pub struct Autoscaler {
     recent_demand: VecDeque<(Time, u64)>,
     /// The executors that were being removed at the previous call of `follow`.
     leaving: BTreeSet<ExecutorId>,
+    /// Whether `follow` has warned that the group keeps its idle executors.
+    has_warned: bool,
 }
 
 impl Autoscaler {
@@ -70,6 +72,7 @@ impl Autoscaler {
             idle: Span(0),
             recent_demand: VecDeque::new(),
             leaving: BTreeSet::new(),
+            has_warned: false,
         }
     }
 
@@ -90,16 +93,16 @@ impl Autoscaler {
     /// Sets how long a new executor takes to start its first task. If [task durations](Load::took)
     /// are known, no executor is started for work that will be finished by then.
     #[must_use]
-    pub fn start_up(mut self, duration: Span) -> Self {
-        self.start_up = duration;
+    pub fn start_up(mut self, duration: impl Into<Span>) -> Self {
+        self.start_up = duration.into();
         self
     }
 
     /// Sets the scale-down delay: the target never falls below the highest demand within this
     /// duration. A pause between two stages or queries then does not remove executors.
     #[must_use]
-    pub fn idle(mut self, duration: Span) -> Self {
-        self.idle = duration;
+    pub fn idle(mut self, duration: impl Into<Span>) -> Self {
+        self.idle = duration.into();
         self
     }
 

@@ -22,6 +22,7 @@ fn changed_or_current<T: PartialEq>(before: &T, after: T, current: T) -> T {
     if *before == after { current } else { after }
 }
 
+/// # Change the config
 impl Handle {
     /// Applies the difference between two versions of a group's spec. Values that are equal in both
     /// keep their current value, for example a target that was set at runtime. The group is added
@@ -48,7 +49,8 @@ impl Handle {
 
     /// Updates the fleet's config. Per-group config is ignored (use
     /// [`set_group`](Self::set_group)), as are settings that cannot change at runtime (see
-    /// [`Config::for_running`]).
+    /// [`Config::for_running`]). An invalid value is applied with a
+    /// [warning](crate::Diagnostic::InvalidConfig), so call [`Config::validate`] first.
     ///
     /// # Errors
     /// The fleet has ended.

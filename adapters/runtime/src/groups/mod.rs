@@ -6,13 +6,13 @@ pub(crate) mod request;
 pub(crate) mod rolls;
 pub(crate) mod targets;
 
-use self::desired::DesiredState;
+use self::{desired::DesiredState, rolls::Rolls};
 use super::{
-    handle::{AddError, Closed, Handle, ScaleError, kill_requests},
+    handle::{AddError, Closed, Handle, ScaleError},
     task::message::Message,
 };
 use evenkeel_core::{
-    ExecutorId, Group, Span,
+    Group, Span,
     config::GroupConfig,
     input::{DesiredChange, DesiredGroup},
     types::ID_PART_MAX,
@@ -76,8 +76,8 @@ impl GroupSpec {
     /// been unscheduled for `after`, or when executors are repeatedly preempted. Fallbacks are
     /// tried in the order they were added.
     #[must_use]
-    pub fn fallback(mut self, after: Span, template: impl Into<Template>) -> Self {
-        self.fallbacks.push((after, template.into()));
+    pub fn fallback(mut self, after: impl Into<Span>, template: impl Into<Template>) -> Self {
+        self.fallbacks.push((after.into(), template.into()));
         self
     }
 
@@ -90,9 +90,131 @@ impl GroupSpec {
     }
 }
 
+/// # Change groups
 impl Handle {
+    /// Adds a group, or updates the target and template of an existing one. Executors with the old
+    /// template are replaced in a rollout. The rest of the group's config is unchanged; use
+    /// [`set_group`](Self::set_group) to change it.
+    ///
+    /// # Errors
+    /// Fails if the fleet has ended or the group is invalid.
+    pub fn add_group(
+        &self,
+        group: impl Into<Group>,
+        target: u64,
+        template: impl Into<Template>,
+    ) -> Result<(), AddError> {
+        let (group, template) = (group.into(), template.into());
+        let mut desired = lock(&self.desired);
+        desired.requests.validate(&group, &template)?;
+        if !desired.groups.contains_key(&group) {
+            // The controller may still have the config of a removed group with this name, which the
+            // shell has dropped. Overwrite it.
+            let requests = &desired.requests;
+            let group_config = requests.config.group(&group).clone();
+            let path = requests.claim_paths.get(&group).cloned();
+            self.set_group_config(&mut desired, &group, group_config, path)?;
+        }
+        let desired_group = DesiredGroup {
+            target,
+            maximum: desired
+                .groups
+                .get(&group)
+                .and_then(|desired_group| desired_group.maximum),
+            template: template.hash(),
+        };
+        self.derive_fallbacks(&mut desired, &group, &template)?;
+        desired
+            .origins
+            .record_set(&group, self.cluster.wall_clock());
+        Ok(self.submit_group(&mut desired, group, template, desired_group)?)
+    }
+
+    /// Removes a group. Its executors are drained, then deleted.
+    ///
+    /// # Errors
+    /// The fleet has ended.
+    pub fn remove_group(&self, group: impl Into<Group>) -> Result<(), Closed> {
+        self.update_with(|change| change.remove.extend([group.into()]))
+    }
+
+    /// Starts a rollout that replaces all executors of a group with new ones from the same
+    /// template. While the group's `roll.on_change` is false, they are only marked as outdated.
+    ///
+    /// # Errors
+    /// Fails if the fleet has ended or the group does not exist.
+    pub fn roll(&self, group: impl Into<Group>) -> Result<(), ScaleError> {
+        let group = group.into();
+        let mut desired = lock(&self.desired);
+        let Some(primary) = desired.template(&group).cloned() else {
+            return Err(ScaleError::NoSuchGroup(group.to_string()));
+        };
+        let fallbacks = desired.fallbacks(&group);
+        let fallbacks = fallbacks.iter().map(|(_, template)| template);
+        desired.rolls.begin(
+            group.clone(),
+            self.cluster.wall_clock(),
+            fallbacks.chain([&primary]),
+        );
+        Ok(self.resubmit_group(&mut desired, group)?)
+    }
+
+    /// Changes targets, groups and executors in one atomic step.
+    ///
+    /// # Errors
+    /// The fleet has ended.
+    pub fn update(&self, change: DesiredChange) -> Result<(), Closed> {
+        let mut desired = lock(&self.desired);
+        for (group, _) in change.whole.iter().flatten().chain(&change.groups) {
+            desired.origins.record_set(group, self.cluster.wall_clock());
+        }
+        self.change(&mut desired, change)
+    }
+
+    /// Resumes rollouts started by another controller. Called after acquiring the Lease.
+    pub(super) fn resume_rollouts(&self, rolls: Rolls) -> Result<(), Closed> {
+        let mut desired = lock(&self.desired);
+        let DesiredState {
+            rolls: own_rolls,
+            groups: desired_groups,
+            ..
+        } = &mut *desired;
+        let mut groups = own_rolls.merge_newer(rolls, desired_groups).into_iter();
+        groups.try_for_each(|group| self.resubmit_group(&mut desired, group))
+    }
+
+    pub(super) fn rolls(&self) -> Rolls {
+        lock(&self.desired).rolls.clone()
+    }
+
+    /// Resubmits a group's templates after a rollout has changed their hashes.
+    fn resubmit_group(&self, desired: &mut DesiredState, group: Group) -> Result<(), Closed> {
+        self.map_fallbacks(desired, &group, Template::clone)?;
+        let desired_group = desired.groups.get(&group).cloned();
+        match desired_group.zip(desired.template(&group).cloned()) {
+            Some((desired_group, template)) => {
+                self.submit_group(desired, group, template, desired_group)
+            }
+            None => Ok(()),
+        }
+    }
+
+    fn submit_group(
+        &self,
+        desired: &mut DesiredState,
+        group: Group,
+        template: Template,
+        mut desired_group: DesiredGroup,
+    ) -> Result<(), Closed> {
+        desired_group.template = desired.add_template(&group, template);
+        let mut change = DesiredChange::default();
+        change.groups.insert(group, desired_group);
+        self.change(desired, change)
+    }
+
     /// Adds a group or updates an existing one. If the template changes, the group's executors are
-    /// replaced in a rollout. Changes to `claims` and `resize` apply to new executors.
+    /// replaced in a rollout. Changes to `claims` and `resize` apply to new executors. An
+    /// invalid value in the config causes a [warning](crate::Diagnostic::InvalidConfig).
     ///
     /// # Errors
     /// Fails if the fleet has ended or the group is invalid.
@@ -112,7 +234,9 @@ impl Handle {
         let (mut desired, has_target) = (lock(&self.desired), spec.target.is_some());
         self.put_group(&mut desired, group.clone(), spec, removals)?;
         if has_target {
-            desired.origins.record_set(&group);
+            desired
+                .origins
+                .record_set(&group, self.cluster.wall_clock());
         }
         Ok(())
     }
@@ -146,43 +270,6 @@ impl Handle {
         Ok(self.change(desired, change)?)
     }
 
-    /// Atomically sets a group's target and drains and deletes the given executors. Because both
-    /// happen in one step, the lower target does not remove other executors, and the given ones are
-    /// not replaced.
-    ///
-    /// # Errors
-    /// Fails if the fleet has ended, the group does not exist, or the target is too large.
-    pub fn scale_and_release(
-        &self,
-        group: impl Into<Group>,
-        target: u64,
-        executors: impl IntoIterator<Item = ExecutorId>,
-    ) -> Result<(), ScaleError> {
-        let removals = DesiredChange {
-            release: executors.into_iter().collect(),
-            ..DesiredChange::default()
-        };
-        self.scale_with_removals(group.into(), Some(target), removals)
-    }
-
-    /// Like [`scale_and_release`](Self::scale_and_release), but deletes the executors without
-    /// draining. Their pods' grace period still applies.
-    ///
-    /// # Errors
-    /// Fails if the fleet has ended, the group does not exist, or the target is too large.
-    pub fn scale_and_kill(
-        &self,
-        group: impl Into<Group>,
-        target: u64,
-        executors: impl IntoIterator<Item = ExecutorId>,
-    ) -> Result<(), ScaleError> {
-        let removals = DesiredChange {
-            kill: kill_requests(executors),
-            ..DesiredChange::default()
-        };
-        self.scale_with_removals(group.into(), Some(target), removals)
-    }
-
     /// Applies `change` and sets the group's target in one step. With `None`, the target is
     /// unchanged.
     #[doc(hidden)]
@@ -202,7 +289,9 @@ impl Handle {
         if let Some(target) = target {
             let mut desired_group = desired_group.clone();
             desired_group.target = target;
-            desired.origins.record_set(&group);
+            desired
+                .origins
+                .record_set(&group, self.cluster.wall_clock());
             change.groups.insert(group, desired_group);
         }
         Ok(self.change(&mut desired, change)?)

@@ -11,7 +11,7 @@ use evenkeel_core::{
     input::{DesiredChange, DesiredGroup, Listing},
 };
 use evenkeel_port::{Lease, template::Template};
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -77,8 +77,19 @@ impl Rolls {
 
     /// Starts a rollout of `group`. `templates` must include its primary template and all its
     /// fallbacks.
-    pub fn begin<'a>(&mut self, group: Group, templates: impl IntoIterator<Item = &'a Template>) {
-        let at = Timestamp::now();
+    pub fn begin<'a>(
+        &mut self,
+        group: Group,
+        now: Timestamp,
+        templates: impl IntoIterator<Item = &'a Template>,
+    ) {
+        // The marker must differ from the previous one even if the clock has not advanced.
+        let tick = SignedDuration::from_nanos(1);
+        let earliest = self
+            .0
+            .get(&group)
+            .and_then(|roll| roll.at.checked_add(tick).ok());
+        let at = earliest.map_or(now, |earliest| earliest.max(now));
         let marker = at.to_string();
         let templates = templates.into_iter();
         let templates = templates.map(|original| {
@@ -164,7 +175,7 @@ mod tests {
         let name = |n: u32| Group::from(format!("{n:063}"));
         let mut rolls = Rolls::default();
         for n in (0..600).rev() {
-            rolls.begin(name(n), [&template]);
+            rolls.begin(name(n), Timestamp::now(), [&template]);
         }
         let mut annotations = BTreeMap::new();
         rolls.write(&mut annotations);

@@ -49,13 +49,13 @@ impl TargetOrigins {
     }
 
     /// Records that the group's target was just set at run time.
-    pub fn record_set(&mut self, group: &Group) {
+    pub fn record_set(&mut self, group: &Group, now: Timestamp) {
         if self.is_saving {
             let origin = self.groups.entry(group.clone()).or_default();
             // The previous time may come from a driver whose clock is ahead.
             let tick = SignedDuration::from_millis(1);
             let earliest = origin.set_at.and_then(|at| at.checked_add(tick).ok());
-            origin.set_at = earliest.max(Some(Timestamp::now()));
+            origin.set_at = earliest.max(Some(now));
         }
     }
 
@@ -92,6 +92,7 @@ impl DesiredState {
     }
 }
 
+/// # Save targets
 impl Handle {
     /// Waits until the current targets are saved for the next driver (see
     /// [`keep_targets`](crate::FleetBuilder::keep_targets)), but for at most two seconds. Returns

@@ -70,7 +70,7 @@ impl RecordBuffer {
 
 impl Flight {
     /// Writes the record in the format read by `evenkeel replay`, `evenkeel report` and
-    /// `page::of_flight`.
+    /// `timeline::of_flight`.
     ///
     /// # Errors
     /// Returns any I/O error from `writer`.

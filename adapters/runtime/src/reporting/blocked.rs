@@ -150,9 +150,40 @@ impl BlockTracker {
         let holds = view.reasons.iter();
         let holds = holds.filter_map(|reason| by_hold(reason, view));
         let candidates = self.by_prerequisite(view).into_iter();
-        let candidates = candidates.chain(self.by_backoff(group, view)).chain(holds);
+        // A requested executor may be the probe.
+        let backoff = self.by_backoff(group, view).filter(|_| view.current == 0);
+        let candidates = candidates.chain(backoff).chain(holds);
         // A permanent reason takes precedence. Otherwise the first one applies.
         candidates.min_by_key(|blocked| !blocked.permanent)
+    }
+
+    /// Returns why a wait for the group's executors that began at `since` should be given up. Unlike
+    /// a block, this also applies to a group that has some of its executors.
+    pub fn obstacle(&self, group: &Group, view: &GroupView, since: Time) -> Option<Blocked> {
+        if let Some((Failure::Forbidden, message)) = self.failing.get(&Operation::Lease)
+            && view.unmet.contains_key(&Unmet::NoLease)
+        {
+            return Some(Blocked::new(
+                BlockedReason::PermissionDenied,
+                message.clone(),
+            ));
+        }
+        let holds = view.reasons.iter();
+        let holds = holds.filter(|reason| reason.executors > 0 || view.rolling > 0);
+        let holds = holds.filter_map(|reason| by_hold(reason, view));
+        let mut candidates = self.by_prerequisite(view).into_iter().chain(holds);
+        let Some(mut blocked) = candidates.find(|blocked| blocked.permanent) else {
+            // The cause of an earlier probe's failure may have been corrected since.
+            return self.by_backoff(group, view).filter(|blocked| {
+                blocked.reason == BlockedReason::ProbeFailed && blocked.since > Some(since)
+            });
+        };
+        if blocked.reason == BlockedReason::Halted && cluster_message(view, Unmet::Halted).is_none()
+        {
+            let cause = self.last_failures.get(group).map(String::as_str);
+            blocked.message = with_detail(&blocked.message, cause);
+        }
+        Some(blocked)
     }
 
     fn by_prerequisite(&self, view: &GroupView) -> Option<Blocked> {
@@ -171,8 +202,7 @@ impl BlockTracker {
     }
 
     fn by_backoff(&self, group: &Group, view: &GroupView) -> Option<Blocked> {
-        // A requested executor may be the probe.
-        let backoff = self.backoffs.get(group).filter(|_| view.current == 0)?;
+        let backoff = self.backoffs.get(group)?;
         let reason = match backoff.failed_probes {
             0 => BlockedReason::Backoff,
             _ => BlockedReason::ProbeFailed,

@@ -9,7 +9,7 @@ use super::{blocked::BlockTracker, pool_waits::PoolWaits};
 use crate::{
     Event,
     diagnostic::{Diagnostic, GANG_RELEASED},
-    status::FleetStatus,
+    status::{Blocked, FleetStatus, GroupView},
     task::message::{Message, query},
 };
 use evenkeel_api::waits::{PendingReason, is_pull, of_refusal};
@@ -36,6 +36,8 @@ use tokio::{
 /// Interval between checks while any group is off target. Each check reads the Events of at most
 /// one pod.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// A check visits every executor, so the interval grows with very large fleets.
+const POLL_INTERVAL_PER_EXECUTOR: Duration = Duration::from_micros(100);
 /// A reason is reported once it has persisted for this long.
 const REPORT_DELAY: Duration = Duration::from_secs(10);
 /// Replaces `REPORT_DELAY` for image pulls in progress.
@@ -180,6 +182,11 @@ impl PendingReasons {
             view.blocked = state.blocks.decide(group, view, waiting.as_ref());
             view.pool_wait = waiting.map(|waiting| waiting.view);
         }
+    }
+
+    /// See [`BlockTracker::obstacle`].
+    pub fn obstacle(&self, group: &Group, view: &GroupView, since: Time) -> Option<Blocked> {
+        lock(&self.state).blocks.obstacle(group, view, since)
     }
 
     /// Records the server's message if a create was rejected.
@@ -402,7 +409,7 @@ pub(crate) async fn monitor_pending(
 ) {
     let is_off_target =
         |status: &Arc<Status>| status.groups.values().any(|group| !group.unmet.is_empty());
-    let (mut monitor, mut elapsed) = (Monitor::default(), Duration::ZERO);
+    let mut monitor = Monitor::default();
     loop {
         let is_converged = !is_off_target(&status.borrow());
         if is_converged {
@@ -415,16 +422,15 @@ pub(crate) async fn monitor_pending(
                 return;
             }
         }
-        // Sleep at least 50 times as long as the last check took, so that the overhead stays small
-        // for any fleet size.
-        sleep(POLL_INTERVAL.max(elapsed * 50)).await;
+        let latest = status.borrow().clone();
+        let executors: u64 = latest.groups.values().map(|group| group.counting).sum();
+        let executors = u32::try_from(executors).unwrap_or(u32::MAX);
+        sleep(POLL_INTERVAL.max(POLL_INTERVAL_PER_EXECUTOR * executors)).await;
         let Ok(snapshot) = query(&inputs, Message::Snapshot).await else {
             return;
         };
-        let started = std::time::Instant::now();
         let status = status.borrow().clone();
         let diagnostics = monitor.new_diagnostics(pending_reasons.reasons(&status, &snapshot));
-        elapsed = started.elapsed();
         let emit = |diagnostic: Diagnostic| {
             tracing::warn!(target: "evenkeel::shell::reporting::pending_reasons", "{diagnostic}");
             let _ = events.send(Event::Trouble(diagnostic.into()));

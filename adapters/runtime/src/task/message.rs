@@ -1,9 +1,9 @@
 //! Commands and queries for a fleet's task. They share one channel, so they are handled in order.
 
-use crate::{Closed, Flight};
+use crate::{Closed, Diagnostic, Flight};
 use evenkeel_core::{
     Config, Details, ExecutorId, Group, Name, Snapshot, Status, config::GroupConfig,
-    observed::Input,
+    input::Shutdown, observed::Input,
 };
 use std::{sync::Arc, time::Duration};
 use tokio::sync::{mpsc, oneshot};
@@ -21,6 +21,10 @@ pub(crate) enum Message {
         reason: Name,
         within: Duration,
     },
+    /// The engine has dropped the fleet. Shut down in this mode, unless a shutdown has begun.
+    Dropped(Shutdown),
+    /// Emits a warning.
+    Diagnostic(Diagnostic),
     /// Sets a group's config. A desired-state change follows.
     GroupConfig(Group, Box<GroupConfig>),
     /// Sets the fleet's config. An input follows.

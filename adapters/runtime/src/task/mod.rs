@@ -11,6 +11,7 @@ pub(crate) mod node_avoidance;
 pub(crate) mod owner;
 pub(crate) mod pool_pods;
 pub(crate) mod target_saver;
+mod wakeup;
 
 use self::{
     actions::PendingAction,
@@ -19,20 +20,22 @@ use self::{
     message::Message,
     owner::OwnerState,
     target_saver::TargetSaver,
+    wakeup::Wakeup,
 };
 use super::{
     diagnostic::Diagnostic,
     groups::{desired::DesiredState, request::RequestMaker},
     handle::{Event, Handle, RunError},
     lease::{self, LeaseKeeper, LeaseStep, numbers::Numbers},
+    published::Publisher,
     record::{buffer::RecordBuffer, flight::Recorder, truncate::truncate_refusal},
     reporting::{costs, meter::Meter, pending_reasons::PendingReasons, tracker::DiagnosticTracker},
 };
 use evenkeel_api::pod::OwnerReference;
 use evenkeel_core::{
-    Config, Controller, Details, ExecutorId, Group, Name, Output, RequestId, Revision, Span,
-    Status, Time,
-    input::{DesiredChange, EngineReport, Failure, LeaseResult, Shutdown},
+    Config, ConfigError, Controller, Details, ExecutorId, Group, Name, Output, RequestId, Revision,
+    Span, Status, Time,
+    input::{DesiredChange, EngineReport, Failure, LeaseResult},
     observed::{ClusterMetric, Input, Outcome, Report, WatchEnd, WatchEvent, ZoneId},
     output::{Action, Cause, LeaseOperation, Notice},
 };
@@ -42,12 +45,11 @@ use evenkeel_port::{
     util::lock,
 };
 use futures::StreamExt;
-use jiff::Timestamp;
 use std::{collections::BTreeMap, io, sync::Arc, time::Duration};
 use tokio::{
-    sync::{mpsc, oneshot, watch},
+    sync::{mpsc, watch},
     task::{AbortHandle, JoinSet},
-    time::{Instant, sleep_until, timeout},
+    time::{Instant, timeout},
 };
 
 /// Maximum number of cached node zones. This exceeds the number of nodes in any cluster.
@@ -87,11 +89,11 @@ pub(super) struct Task {
     pub emit_actions: bool,
     pub inputs: mpsc::UnboundedSender<Message>,
     pub inbox: mpsc::UnboundedReceiver<Message>,
-    pub status: watch::Sender<Arc<Status>>,
-    pub details: watch::Sender<Arc<Details>>,
+    pub status: Publisher<Arc<Status>>,
+    pub details: Publisher<Arc<Details>>,
     pub events: mpsc::UnboundedSender<Event>,
-    /// Resolves when the last handle is dropped.
-    pub handles_dropped: oneshot::Receiver<()>,
+    /// Dropped with this task, which ends the wait of a `DropGuard`.
+    pub _running: std::sync::mpsc::Sender<std::convert::Infallible>,
     pub tasks: JoinSet<TaskResult>,
     pub lost: LostExecutors,
     pub retained_pods: pool_pods::RetainedPods,
@@ -135,7 +137,7 @@ impl Task {
 
     /// Runs the fleet until the controller has finished.
     pub async fn run(mut self) -> Result<(), RunError> {
-        let mut has_handles = true;
+        let mut turn = 0;
         loop {
             self.save_changed_targets();
             if self.inbox.is_empty() {
@@ -143,27 +145,20 @@ impl Task {
                     self.clean_up_groups();
                 }
                 self.flush_record();
-                self.meter.record_status(&self.status.borrow());
+                self.meter.record_status(&self.status.get());
                 self.meter.record_requests(self.cluster.calls());
                 self.pending_reasons
                     .update_queued(self.controller.snapshot());
             }
-            let wake = self.controller.wake_at();
-            let wake = wake.and_then(|(at, _)| self.clock.instant_of(at));
-            let input = tokio::select! {
-                Some(message) = self.inbox.recv() => self.on_message(message),
-                Some(result) = self.tasks.join_next() => match result {
-                    Ok(result) => self.on_task_finished(result),
-                    Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
-                    // The task was aborted by `Output::Close`.
-                    Err(_) => None,
-                },
-                _ = &mut self.handles_dropped, if has_handles => {
-                    has_handles = false;
-                    let shutdown = Some(Shutdown::Leave);
-                    Some(Input::Desired(DesiredChange { shutdown, ..DesiredChange::default() }))
+            let input = match self.next_wakeup(&mut turn).await {
+                Wakeup::Message(message) => self.on_message(message),
+                Wakeup::TaskFinished(Ok(result)) => self.on_task_finished(result),
+                Wakeup::TaskFinished(Err(error)) if error.is_panic() => {
+                    std::panic::resume_unwind(error.into_panic())
                 }
-                () = sleep_until(wake.unwrap_or_else(Instant::now)), if wake.is_some() => Some(Input::Wake),
+                // The task was aborted by `Output::Close`.
+                Wakeup::TaskFinished(Err(_)) => None,
+                Wakeup::Timer => Some(Input::Wake),
             };
             if input.is_some_and(|input| self.handle_input(input)) {
                 self.flush_record();
@@ -298,7 +293,21 @@ impl Task {
                     self.lost.set_timer(executor, timer);
                 }
             }
+            Message::Dropped(mode) => {
+                let mut desired = lock(&self.handle.desired);
+                if desired.shutdown.is_none() {
+                    let change = DesiredChange {
+                        shutdown: Some(mode),
+                        ..DesiredChange::default()
+                    };
+                    let _ = self.handle.change(&mut desired, change);
+                }
+            }
+            Message::Diagnostic(diagnostic) => self.emit_diagnostics([diagnostic]),
             Message::GroupConfig(group, config) => {
+                let current = self.controller.config();
+                let errors = |config| current.group_errors(Some(&group), config);
+                self.warn_about_config(errors(&config), &errors(current.group(&group)));
                 let groups = BTreeMap::from([(group, *config)]);
                 self.controller.configure(&groups);
                 self.recorder.record_group_configs(&groups);
@@ -312,7 +321,7 @@ impl Task {
             Message::Snapshot(reply_tx) => drop(reply_tx.send(self.controller.snapshot().clone())),
             Message::SnapshotAndStatus(reply_tx) => {
                 let status = self.controller.status().clone();
-                let details = self.details.borrow().clone();
+                let details = self.details.get();
                 drop(reply_tx.send((self.controller.snapshot().clone(), status, details)));
             }
             Message::Flight(reply_tx) => {
@@ -323,8 +332,19 @@ impl Task {
         None
     }
 
+    /// Emits a warning for each of `errors` that is not already `known`.
+    pub fn warn_about_config(&self, errors: Vec<ConfigError>, known: &[ConfigError]) {
+        let new = errors.into_iter().filter(|error| !known.contains(error));
+        self.emit_diagnostics(new.map(|error| Diagnostic::InvalidConfig { error }));
+    }
+
     /// Applies a new fleet config.
     fn reconfigure(&mut self, config: Config) {
+        // The groups are not checked, because a reload updates them after the fleet's config.
+        self.warn_about_config(
+            config.fleet_errors(),
+            &self.controller.config().fleet_errors(),
+        );
         self.pending_reasons
             .set_short_life(config.failing.short_life);
         self.recorder.record_config(&config);
@@ -406,7 +426,7 @@ impl Task {
     /// Wakes the receivers of the status although only its details have changed. Logs and the
     /// dashboard read the details with each status.
     fn notify_status_watchers(&self) {
-        self.status.send_modify(|_| {});
+        self.status.publish(self.status.get());
     }
 
     /// Updates the published details, and returns whether they have changed.
@@ -415,11 +435,13 @@ impl Task {
         for problem in self.owner_state.problems() {
             Arc::make_mut(&mut details).problems.insert(problem);
         }
-        self.details.send_if_modified(|published| {
-            let changed = !Arc::ptr_eq(published, &details) && *published != details;
-            *published = details;
-            changed
-        })
+        let published = self.details.get();
+        let changed = !Arc::ptr_eq(&published, &details) && published != details;
+        match changed {
+            true => self.details.publish(details),
+            false => self.details.replace_silently(details),
+        }
+        changed
     }
 
     fn record(&mut self, at: Time, input: &Input, outputs: &[Output]) {
@@ -444,6 +466,14 @@ impl Task {
     pub(super) fn emit_diagnostics(&self, diagnostics: impl IntoIterator<Item = Diagnostic>) {
         for diagnostic in diagnostics {
             self.pending_reasons.on_diagnostic(&diagnostic);
+            // A missing permission ends `wait_until_ready`, even if the status stays the same.
+            if let Diagnostic::OperationFailed {
+                failure: Failure::Forbidden,
+                ..
+            } = diagnostic
+            {
+                self.notify_status_watchers();
+            }
             self.emit(Event::Trouble(diagnostic.into()));
         }
     }
@@ -506,13 +536,12 @@ impl Task {
                 }
             }
             Output::Status(status) => {
-                let before = self.status.borrow();
+                let before = self.status.get();
                 self.needs_group_cleanup |= !status.groups.keys().eq(before.groups.keys());
-                drop(before);
                 self.pending_reasons.clear_converged_groups(&status);
                 self.pending_reasons
                     .update_queued(self.controller.snapshot());
-                self.status.send_replace(status);
+                self.status.publish(status);
             }
             Output::Finished => return true,
         }
@@ -654,13 +683,13 @@ async fn run_lease_operation(
     keeper: &mut LeaseKeeper,
     operation: LeaseOperation,
 ) -> LeaseResult {
-    let mut step = keeper.begin(clock.now(), Timestamp::now(), operation);
+    let mut step = keeper.begin(clock.now(), cluster.wall_clock(), operation);
     loop {
         match step {
             LeaseStep::Say(result) => return result,
             LeaseStep::Ask(request) => {
                 let response = cluster.lease(request).await;
-                step = keeper.answered(clock.now(), Timestamp::now(), response);
+                step = keeper.answered(clock.now(), cluster.wall_clock(), response);
             }
         }
     }

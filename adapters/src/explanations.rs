@@ -2,9 +2,9 @@
 //! more detail.
 //!
 //! ```
-//! use evenkeel::{core::plan::Unmet, meaning};
+//! use evenkeel::{core::plan::Unmet, explanations};
 //!
-//! let (what, remedy) = meaning::unmet(Unmet::Quota);
+//! let (what, remedy) = explanations::unmet(Unmet::Quota);
 //! assert_eq!((what, remedy), ("a resource quota is full", "raise it, or lower the target"));
 //! ```
 

@@ -14,7 +14,7 @@
 //!
 //! fn main() -> Result<(), Box<dyn Error>> {
 //!     let record = BufReader::new(File::open("flight.jsonl")?);
-//!     let (page, _) = evenkeel::page::of_flight("flight.jsonl", record)?;
+//!     let (page, _) = evenkeel::timeline::of_flight("flight.jsonl", record)?;
 //!     fs::write("flight.html", page.html()?)?;
 //!     Ok(())
 //! }

@@ -1,10 +1,10 @@
-//! The shell: an async task that executes the outputs of a
+//! The runtime: an async task that executes the outputs of a
 //! [`Controller`](evenkeel_core::Controller) and feeds the results back to it.
 //!
 //! A typical engine handles events like this:
 //!
 //! ```
-//! use evenkeel::{Event, Running, core::output::Notice};
+//! use evenkeel::{Event, Notice, Running};
 //!
 //! async fn serve(mut fleet: Running) -> Result<(), Box<dyn std::error::Error>> {
 //!     while let Some(event) = fleet.events.recv().await {
@@ -16,7 +16,7 @@
 //!             // The executor connected too late and is being deleted. Reject its connection.
 //!             Event::Notice(Notice::Refuse { .. }) => {}
 //!             // The executor is gone. It is replaced automatically, but the engine must retry its work.
-//!             Event::Notice(Notice::Lost { executor, cause, .. }) => println!("{executor}: {}", cause.name()),
+//!             Event::Notice(Notice::Lost { executor, cause, .. }) => println!("{executor}: {cause}"),
 //!             // Too many failures: no new executors are created. Continue as is, `resume`, or shut down.
 //!             Event::Notice(Notice::Halted) => {}
 //!             // Other events are informational. `event.diagnostic()` identifies a warning.
@@ -28,32 +28,37 @@
 //! ```
 //!
 //! Configure a fleet with [`Fleet::builder`] and start it on a cluster with
-//! [`FleetBuilder::start`]. Then send changes ([`Handle::update`]) and reports through the handle,
+//! [`FleetBuilder::start`]. Then send changes ([`Handle::scale`]) and reports through the handle,
 //! and read [`Running::events`] until [`Running::finished`] returns.
 //!
 //! A [`Diagnostic`] reports a condition that an operator should know about:
 //!
 //! ```
-//! use evenkeel::{Event, shell::Diagnostic};
+//! use evenkeel::{Diagnostic, Event};
 //!
 //! fn is_out_of_budget(event: &Event) -> bool {
 //!     matches!(event.diagnostic(), Some(Diagnostic::BudgetExhausted { .. }))
 //! }
 //! ```
 //!
-//! The shell guarantees the following:
+//! The runtime guarantees the following:
 //!
 //! - Each action starts as soon as the controller emits it, never after its `not_after` time, and
 //!   gets exactly one result.
-//! - The shell does not queue actions or make scaling decisions.
+//! - The runtime does not queue actions or make scaling decisions.
 //! - Notices are buffered without limit if the engine reads them slowly.
 //! - A panic in the controller or an adapter makes [`Running::finished`] return an error.
+//!
+//! The runtime's `tracing` targets start with `evenkeel::shell`.
 
+#[doc(no_inline)]
+pub use crate::{
+    AddError, Closed, Diagnostic, Disruption, Event, Events, Fleet, FleetBuilder, GroupSpec,
+    Handle, NotReached, RunError, Running, ScaleError, StartError, WaitError, Warning,
+};
 pub use evenkeel_runtime::{
-    AddError, Budget, Closed, Diagnostic, Disruption, Event, Events, Fleet, FleetBuilder, Flight,
-    GroupError, GroupSpec, Handle, Identity, NotReached, Operation, ReasonSummary, Reasons,
-    ReplayError, Replayed, RunError, Running, ScaleError, Sink, StartError, Warning, is_record,
-    replay,
+    Budget, Flight, GroupError, Identity, Operation, ReasonSummary, Reasons, ReplayError, Replayed,
+    Sink, is_record, replay,
 };
 
 // The simulator and the command use these. Engines do not need them.

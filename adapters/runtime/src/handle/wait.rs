@@ -1,0 +1,144 @@
+//! The methods of [`Handle`] that wait for a status.
+
+use super::{Handle, NotReached};
+use crate::status::{BlockedReason, GroupView};
+use evenkeel_core::{Group, Status, Time, details::Reason, plan::Unmet};
+use evenkeel_port::util::lock;
+use std::{collections::BTreeMap, sync::Arc};
+
+/// Why [`Handle::wait_until_ready`] gave up.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum WaitError {
+    /// A group's executors cannot start.
+    #[error("group {group}: {message}")]
+    #[non_exhaustive]
+    Blocked {
+        /// The affected group.
+        group: Group,
+        /// The kind of the problem.
+        reason: BlockedReason,
+        /// The explanation, with the cluster's message if there is one.
+        message: String,
+    },
+    /// The fleet is [suspended](Handle::suspend), so it starts no executors.
+    #[error("the fleet is suspended")]
+    Suspended,
+    /// The fleet has ended, or is shutting down.
+    #[error("the fleet ended before its executors were ready")]
+    Ended,
+}
+
+/// Returns whether the group has all its executors, and at most has to remove others.
+fn is_ready(view: &GroupView) -> bool {
+    let is_harmless = |reason, executors| match reason {
+        Reason::NoDesired | Reason::NoLease | Reason::NotSynced => false,
+        Reason::Excess | Reason::Terminating | Reason::WaitingForTasks | Reason::Updating => true,
+        _ => executors == 0,
+    };
+    view.ready >= view.desired
+        && view.rolling == 0
+        && (view.outdated == 0 || view.keeps_outdated)
+        && view
+            .reasons
+            .iter()
+            .all(|each| is_harmless(each.reason, each.executors))
+}
+
+/// # Wait for executors
+impl Handle {
+    /// Waits until every group has at least its target of ready executors, and no rollout is in
+    /// progress. An executor is ready once it has [registered](Self::registered) or, without an
+    /// engine, has run for `healthy_after` (10 seconds). Cancellation-safe.
+    ///
+    /// The wait continues through problems that can pass by themselves, such as a full quota, a lack
+    /// of nodes or an unreachable cluster. Use `tokio::time::timeout` to limit it.
+    ///
+    /// # Errors
+    /// Fails with the cluster's reason if executors fail to start and the next attempt after a
+    /// backoff fails too. With an image that cannot be pulled, that takes about 5 minutes by default.
+    /// Also fails if executors are missing because the fleet has halted, is suspended, lacks a
+    /// permission or has used up its budget, or if the fleet ends. An error does not stop the fleet.
+    pub async fn wait_until_ready(&self) -> Result<Arc<Status>, WaitError> {
+        let since = self.now();
+        // Wait for the task to process all earlier commands.
+        self.snapshot().await.map_err(|_| WaitError::Ended)?;
+        let mut receiver = self.status();
+        loop {
+            if self.requested_shutdown().is_some() {
+                return Err(WaitError::Ended);
+            }
+            let status = receiver.borrow_and_update().clone();
+            let mut groups = self.group_views(&status);
+            for (group, view) in &mut groups {
+                let config = &lock(&self.desired).requests.config;
+                view.keeps_outdated = !config.group(group).roll.on_change;
+            }
+            if groups.values().all(is_ready) && self.has_latest_targets(&status) {
+                return Ok(status);
+            }
+            // Only the full status has the cluster's messages, but it is too costly for each update.
+            if self.wait_error(&groups, since).is_some()
+                && let Some(error) = self.wait_error(&self.fleet_status().await.groups, since)
+            {
+                return Err(error);
+            }
+            receiver.changed().await.map_err(|_| WaitError::Ended)?;
+        }
+    }
+
+    fn wait_error(&self, groups: &BTreeMap<Group, GroupView>, since: Time) -> Option<WaitError> {
+        let mut unready = groups.iter().filter(|(_, view)| !is_ready(view));
+        unready.find_map(|(group, view)| {
+            if view.unmet.contains_key(&Unmet::Suspended) {
+                return Some(WaitError::Suspended);
+            }
+            let blocked = self.pending_reasons.obstacle(group, view, since)?;
+            Some(WaitError::Blocked {
+                group: group.clone(),
+                reason: blocked.reason,
+                message: blocked.message,
+            })
+        })
+    }
+
+    /// Waits until every group has reached its most recently set target. Cancellation-safe.
+    ///
+    /// This keeps waiting if executors cannot start, even after the fleet has halted. Use
+    /// [`wait_until_ready`](Self::wait_until_ready) to get an error instead.
+    ///
+    /// # Errors
+    /// Fails if the fleet ends first.
+    pub async fn wait_until_at_target(&self) -> Result<Arc<Status>, NotReached> {
+        // Wait for the task to process all earlier commands. Comparing targets is not enough,
+        // because a rollout or a group removal does not change any.
+        self.snapshot().await.map_err(|_| NotReached)?;
+        self.wait_until(|status| status.at_target && self.has_latest_targets(status))
+            .await
+    }
+
+    /// Waits until `reached` returns true for the status. Cancellation-safe.
+    ///
+    /// # Errors
+    /// Fails if the fleet ends first.
+    pub async fn wait_until(
+        &self,
+        reached: impl FnMut(&Arc<Status>) -> bool,
+    ) -> Result<Arc<Status>, NotReached> {
+        let mut status = self.status.subscribe();
+        let reached = status.wait_for(reached).await;
+        Ok(reached.map_err(|_| NotReached)?.clone())
+    }
+
+    /// Returns whether `status` reflects the most recently set targets. The status lags slightly
+    /// behind them.
+    fn has_latest_targets(&self, status: &Status) -> bool {
+        lock(&self.desired)
+            .groups
+            .iter()
+            .all(|(group, desired_group)| {
+                let group_status = status.groups.get(group);
+                group_status.map_or(0, |group_status| group_status.target) == desired_group.target
+            })
+    }
+}

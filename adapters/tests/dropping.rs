@@ -1,0 +1,72 @@
+//! What happens to the executors of a dropped fleet.
+
+use crate::on_fake::{at_target, healthy_cluster, no_engine, template};
+use evenkeel::{FakeCluster, Fleet, Running, Shutdown};
+use std::{sync::Arc, time::Duration};
+use tokio::time::sleep;
+
+fn start(cluster: &FakeCluster, on_drop: Option<Shutdown>) -> Running {
+    let mut builder = Fleet::builder("demo")
+        .config(no_engine())
+        .group("a", 3, template());
+    if let Some(mode) = on_drop {
+        builder = builder.on_drop(mode);
+    }
+    builder
+        .start(Arc::new(cluster.clone()))
+        .expect("the fleet starts")
+}
+
+fn pods(cluster: &FakeCluster) -> usize {
+    cluster.world(|world| world.pods().count())
+}
+
+#[tokio::test(start_paused = true)]
+async fn drop_applies_its_mode_unless_a_shutdown_was_requested() {
+    use Shutdown::{Delete, Drain, Leave};
+    for (on_drop, requested, remaining) in [
+        (None, None, 3),
+        (None, Some(Delete), 0),
+        (Some(Delete), None, 0),
+        (Some(Drain), None, 0),
+        (Some(Delete), Some(Leave), 3),
+    ] {
+        let cluster = healthy_cluster();
+        let fleet = start(&cluster, on_drop);
+        at_target(&fleet).await;
+        if let Some(mode) = requested {
+            fleet.handle.shutdown(mode).expect("the fleet is running");
+        }
+        drop(fleet);
+        sleep(Duration::from_secs(120)).await;
+        assert_eq!(pods(&cluster), remaining, "{on_drop:?}, {requested:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn original_handle_keeps_the_fleet_but_a_clone_does_not() {
+    let cluster = healthy_cluster();
+    let (handle, events, finished) = start(&cluster, Some(Shutdown::Delete)).split();
+    let _clone = handle.clone();
+    drop(events);
+    sleep(Duration::from_secs(120)).await;
+    assert_eq!(pods(&cluster), 3);
+    drop(handle);
+    sleep(Duration::from_secs(120)).await;
+    assert_eq!(pods(&cluster), 0);
+    assert_eq!(finished.await, Ok(()));
+}
+
+#[test]
+fn early_return_from_main_deletes_the_pods_before_the_runtime_stops() {
+    #[tokio::main(worker_threads = 1)]
+    async fn program(cluster: &FakeCluster) {
+        let _fleet = start(cluster, Some(Shutdown::Delete));
+        while pods(cluster) < 3 {
+            sleep(Duration::from_millis(5)).await;
+        }
+    }
+    let cluster = healthy_cluster();
+    program(&cluster);
+    assert_eq!(pods(&cluster), 0);
+}
