@@ -14,8 +14,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
 
+from allocator.effects import EFFECTS, inactive_options
 from allocator.options.rules import EXPECTED, Replies, violations
-from allocator.options.sequences import FAULTS, Sequence, generate
+from allocator.options.sequences import FAULTS, Sequence, generate, with_every_option
 from allocator.options.session import Outcome, Session
 from allocator.test_differential import parse_seeds
 from rig import skips
@@ -37,9 +38,8 @@ def play(sequence: Sequence, uses_evenkeel: bool) -> Outcome:
     return outcome
 
 
-def compare(seed: int) -> tuple[list[str], str]:
+def compare(sequence: Sequence) -> tuple[list[str], str]:
     """Returns the violations of a sequence, and the log of Evenkeel's driver."""
-    sequence = generate(seed, HAS_GROUP_OOM_KILL)
     outcome = play(sequence, uses_evenkeel=True)
 
     def under_spark(steps: int) -> Replies:
@@ -55,15 +55,18 @@ class AllOptions(skips.TestCase):
     def setUpClass(cls):
         build_image(Path(os.environ["PANDAS_ROOT"]), jvm_jobs=False)
 
-    def test_no_option_makes_an_outcome_worse(self):
+    def test_each_option_acts_and_none_makes_an_outcome_worse(self):
         seeds = parse_seeds(os.environ.get("OPTION_SEEDS", "0"))
-        self.assertTrue(seeds)
+        sequences = [with_every_option(), *(generate(seed, HAS_GROUP_OOM_KILL) for seed in seeds)]
         with ThreadPoolExecutor(int(os.environ.get("OPTION_JOBS", "1"))) as threads:
-            results = {seed: threads.submit(compare, seed) for seed in seeds}
+            results = {sequence.seed: threads.submit(compare, sequence) for sequence in sequences}
+        logs = []
         for seed, result in results.items():
             with self.subTest(seed=seed):
                 found, log = result.result()
+                logs.append(log)
                 self.assertEqual(found, [], log[-20_000:])
+        self.assertEqual(inactive_options(logs, *EFFECTS), [], "these options have not acted in any sequence")
 
     def test_a_retry_does_not_kill_the_executor_that_holds_a_checkpoint(self):
         """With cgroup v2, the first attempt kills the executor under any allocator, so the tables are stored again."""

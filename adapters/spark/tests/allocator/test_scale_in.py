@@ -90,8 +90,12 @@ class Long(CostCase):
             self.assertEqual(len(app.get("pods", "spark-role=executor")), 2)
 
     def test_an_eviction_is_noticed_while_the_blocks_of_an_idle_executor_wait(self):
+        # Only without its agent is a frozen executor chosen. It then waits for the long task, so the job pauses afterward.
+        settings = {"evenkeel.decommission.reroute": "false"}
+        plan = tail(90, reads_slowly=False) | {"executors": 2}
+        plan["stages"] += [{"tasks": [0], "pause": 10}]
         with Application("evicted-idle") as app:
-            watch = submit(app, tail(90, reads_slowly=False) | {"executors": 2}, SCALE_IN | TWO_EXECUTORS | SHORT_TIMEOUT)
+            watch = submit(app, plan, SCALE_IN | TWO_EXECUTORS | SHORT_TIMEOUT | settings)
             app.wait_until("an executor exists", lambda: watch.pods)
             busy = wait_for_log(app, r"Starting task 0.0 in stage 3.0 .*executor (\d)(?s:.*)\(7/8\)")[1]
             (pod,) = app.get("pods", f"spark-role=executor,spark-exec-id!={busy}")

@@ -46,4 +46,14 @@ def generate(seed: int, has_group_oom_kill: bool) -> Sequence:
             steps.append(("store",))
     steps.append(PLAIN)
     restriction = rng.choice([None, None, "limit range", "quota"])
-    return Sequence(seed, rng.choice([1, 1, 2]), rng.random() < 0.4, rng.choice([1, 4, 4]), rng.random() < 0.5, restriction, tuple(steps))
+    executors, is_dynamic = rng.choice([1, 1, 2]), rng.random() < 0.4
+    if is_dynamic:
+        # Scale-in can act only before the tables exist, because they keep their executors.
+        steps.insert(0, ("tail",))
+    return Sequence(seed, executors, is_dynamic, rng.choice([1, 4, 4]), rng.random() < 0.5, restriction, tuple(steps))
+
+
+def with_every_option() -> Sequence:
+    """Returns a sequence in which each option must act. Random ones may all lack the occasion."""
+    steps = (("tail",), ("store",), ("reclaim",), PLAIN, ("large_value",))
+    return Sequence(-2, executors=2, is_dynamic=True, max_task_failures=4, may_resize=False, restriction=None, steps=steps)

@@ -4,6 +4,7 @@ import json
 import socket
 import sys
 import threading
+import time
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -12,6 +13,7 @@ from pyspark.sql import DataFrame, Row, SparkSession
 from pyspark.sql.functions import col, length, udf
 
 ROWS = 20_000
+TAIL_SECONDS = 30
 TILE_BYTES = 270 << 20
 
 
@@ -21,6 +23,14 @@ class Queries:
     def __init__(self, spark: SparkSession) -> None:
         self.spark = spark
         self.numbers = self.cached = self.checkpointed = spark.range(ROWS, numPartitions=4)
+
+    def tail(self) -> int:
+        """Leaves shuffle data on two executors, if that many start, and then runs one long task."""
+        for _ in range(15):
+            sums = self.numbers.rdd.mapPartitions(add_slowly).partitionBy(1)
+            if len(set(sums.keys().collect())) > 1:
+                break
+        return sums.values().mapPartitions(lambda values: time.sleep(TAIL_SECONDS) or values).sum()
 
     def store(self) -> int:
         """Creates tables that exist only on the executors. Spark cannot compute the checkpointed one again."""
@@ -71,6 +81,11 @@ def is_first_attempt() -> bool:
 def add(rows: Iterable[Row], mebibytes: int) -> Iterator[int]:
     ballast = b"x" * (mebibytes << 20)
     yield sum(row.id for row in rows) + ballast.count(b"y", 0, 1)
+
+
+def add_slowly(rows: Iterable[Row]) -> Iterator[tuple[str, int]]:
+    time.sleep(2)
+    yield socket.gethostname(), sum(row.id for row in rows)
 
 
 def render(_: int) -> bytes:
