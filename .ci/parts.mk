@@ -17,7 +17,7 @@ comparisons := spark/allocator.test_differential suite/operator.differential sui
 change := $(filter-out $(comparisons),binaries control_plane spark_assets $(compilation) $(longest) $(rust) $(spark) lint)
 
 # What .ci/run adds: the real node, the comparisons, a test of the Spark masters, and the README's demo.
-spark_on_node := spark_on_node/allocator.test_cluster_mode.Short spark_on_node/allocator.test_scale_in.Short \
+spark_on_node := spark_on_node/allocator.test_cluster_mode.Short spark_on_node/allocator.test_scale_in.Short spark_rollback \
   spark_on_node/allocator.test_memory_on_node.OversizedTask.test_python_job_survives_a_killed_worker
 master := spark/master.test_spark.Short.test_an_unchanged_program_survives_the_loss_of_an_executor_and_of_evenkeel
 run := binaries $(assets) $(compilation) suite/node $(spark_on_node) $(comparisons) $(change) $(master) demo

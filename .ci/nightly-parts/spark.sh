@@ -3,7 +3,7 @@
 source .ci/lib/common.sh
 source .ci/lib/spark.sh
 
-plugin_tests() { (cd adapters/spark/tests && python3 -m unittest -v master.test_spark allocator.test_allocator.Links); }
+plugin_tests() { (cd adapters/spark/tests && python3 -m unittest -v master.test_spark allocator.{test_allocator.Links,test_guards.Master}); }
 node_tests() { (cd adapters/spark/tests && ../../../tests/node/up.sh python3 -m unittest -v master.test_node); }
 
 export PATH=$PWD/target/spark-python/bin:$PATH

@@ -2,7 +2,7 @@
 # spark.sh TEST: runs a module, a class or a test of adapters/spark/tests that needs no real node.
 source .ci/lib/common.sh
 
-export SPARK_HOME=$PWD/target/spark-4.0.2
+export SPARK_HOME=$PWD/target/spark-${TESTED_SPARK:-4.0.2}
 # The other parts keep the cores busy, and sequences that share their JVMs need less CPU time.
 export DIFFERENTIAL_JOBS=${DIFFERENTIAL_JOBS:-1}
 cd adapters/spark/tests

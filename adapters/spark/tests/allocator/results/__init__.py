@@ -1,0 +1,1 @@
+"""Runs queries with known results on real executors, and injects faults at chosen tasks."""
