@@ -209,6 +209,10 @@ impl Controller {
                     self.list_watch.on_reachable(&self.config, at);
                 }
             }
+            Input::LeaseUnchanged => {
+                self.handle_lease_event(at, &LeaseResult::HeldByOther);
+                self.lease.other_seen_at = None;
+            }
             Input::Relist => self.list_watch.relist(at),
             Input::Wake | Input::Desired(_) | Input::Report(_) | Input::Answered { .. } => {}
         }

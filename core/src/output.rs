@@ -170,13 +170,15 @@ pub enum Notice {
         adopted: bool,
     },
     /// Give the executor no more work, and report it as drained when it has finished. It is deleted
-    /// after that report, or at the deadline.
+    /// after that report, or when the drain times out.
     Drain {
         /// The executor's id.
         executor: ExecutorId,
         /// The rule that caused the drain.
         why: Why,
-        /// When the executor is deleted even if it has not drained, or [`Time::NEVER`].
+        /// By when the executor should have drained, or [`Time::NEVER`]. This is the end of the
+        /// drain's timeout, or the end of the grace period if the cluster removes the pod sooner.
+        /// An eviction that begins after this notice can end the executor earlier.
         deadline: Time,
     },
     /// The executor registered too late: its pod is being deleted. Give it no work.

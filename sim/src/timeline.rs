@@ -64,7 +64,7 @@ fn is_notable(output: &Output) -> bool {
 /// cause a notable output.
 fn input(input: &Input) -> Option<String> {
     Some(match input {
-        Input::Wake | Input::Lease(_) | Input::Relist => return None,
+        Input::Wake | Input::Lease(_) | Input::LeaseUnchanged | Input::Relist => return None,
         Input::Desired(change) => format!(
             "desired: {}",
             serde_json::to_string(change).unwrap_or_default()

@@ -68,6 +68,12 @@ pub fn pod_view(pod: &Pod, fleet: &str, server_now: Timestamp) -> Result<PodView
     view.sidecar_failed = containers
         .iter()
         .any(|(status, is_main)| !is_main && failed(status));
+    view.sidecar_exited = view.phase == Phase::Running
+        && containers
+            .iter()
+            .any(|(status, is_main)| !is_main && status.state.terminated.is_some());
+    view.disruption_grace = view.disruption.as_ref().and_then(|_| grace_period(pod));
+    view.node_unreachable = is_node_unreachable(pod);
     view.conditions = conditions(pod, &containers);
     view.memory = memory(pod, main);
     view.claims = claims(pod);
@@ -148,6 +154,21 @@ fn disruption_condition(pod: &Pod) -> Option<&Condition> {
 fn disruption(pod: &Pod) -> Option<Name> {
     let target = disruption_condition(pod)?;
     Some(target.reason.as_deref().unwrap_or("Unknown").into())
+}
+
+fn grace_period(pod: &Pod) -> Option<u32> {
+    u32::try_from(pod.spec.termination_grace_period_seconds?).ok()
+}
+
+/// Returns whether the node lifecycle controller has marked the pod as not ready. It changes only
+/// `Ready`, whereas the kubelet also changes `ContainersReady`, or names the readiness gates.
+fn is_node_unreachable(pod: &Pod) -> bool {
+    let is_marked = |condition: &Condition| {
+        condition.kind == "Ready"
+            && condition.status == "False"
+            && condition.reason.as_deref() != Some("ReadinessGatesNotReady")
+    };
+    pod.status.conditions.iter().any(is_marked) && true_condition(pod, "ContainersReady").is_some()
 }
 
 fn container_state(status: &ContainerStatus) -> Option<ContainerView> {

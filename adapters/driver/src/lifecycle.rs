@@ -302,6 +302,9 @@ impl Run<'_> {
                     "waiting for {} to terminate",
                     status_lines::executors(executor_count)
                 ),
+                false if self.tally.is_standby && self.failing_operations.is_empty() => {
+                    "waiting until the lease is renewed or expires".to_owned()
+                }
                 false => "waiting for pending cluster requests".to_owned(),
             };
             let message =

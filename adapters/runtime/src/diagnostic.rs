@@ -41,6 +41,13 @@ pub enum Diagnostic {
         /// A human-readable description of the other driver.
         holder: String,
     },
+    /// A shutdown has ended without removing any executor, because another driver is alive and holds
+    /// the fleet's Lease (LIVE-4).
+    #[non_exhaustive]
+    LeftToOtherDriver {
+        /// A human-readable description of the other driver.
+        holder: String,
+    },
     /// A group continues with the target that the previous driver saved (LIVE-2).
     #[non_exhaustive]
     TargetRestored {
@@ -183,6 +190,7 @@ impl Diagnostic {
             Self::OperationFailed { .. } => "operation_failed",
             Self::OperationRecovered { .. } => "operation_recovered",
             Self::StandingBy { .. } => "standing_by",
+            Self::LeftToOtherDriver { .. } => "left_to_other_driver",
             Self::TargetRestored { .. } => "target_restored",
             Self::PodsRestricted => "pods_restricted",
             Self::NodeExcluded { .. } => "node_excluded",
@@ -316,6 +324,10 @@ impl fmt::Display for Diagnostic {
             Self::StandingBy { holder } => write!(
                 f,
                 "{holder} holds this fleet's lease; this controller will take over when it stops"
+            ),
+            Self::LeftToOtherDriver { holder } => write!(
+                f,
+                "the shutdown removed no executors, because {holder} runs this fleet"
             ),
             Self::TargetRestored { group, target, previous } => write!(
                 f,

@@ -65,6 +65,10 @@ impl Running {
 
     /// Waits until the fleet has ended, after a [`Handle::shutdown`]. Cancellation-safe.
     ///
+    /// After a crash, the shutdown first waits for the previous driver's lease to expire. If another
+    /// driver is alive and holds the lease, its executors stay, and the fleet ends with the warning
+    /// [`LeftToOtherDriver`](crate::Diagnostic::LeftToOtherDriver).
+    ///
     /// # Errors
     /// Fails if the controller stopped for a reason other than a shutdown.
     pub async fn finished(&mut self) -> Result<(), RunError> {

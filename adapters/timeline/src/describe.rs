@@ -26,6 +26,7 @@ pub fn input(input: &Input) -> String {
         }
         Input::Report(Report::Cluster(executor, metric)) => format!("{executor}: {metric:?}"),
         Input::Lease(result) => lease_result(result),
+        Input::LeaseUnchanged => lease_result(&LeaseResult::HeldByOther),
         Input::Listed { outcome, .. } => match outcome {
             Ok(listing) => format!(
                 "the list at revision {} has {} pods and {} claims: {}",

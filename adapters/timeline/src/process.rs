@@ -112,7 +112,7 @@ impl ReplayedProcess {
         match &step.input {
             Input::Answered { action, .. } => self.close(at, RequestKey::Action(*action), done),
             Input::Listed { request, .. } => self.close(at, RequestKey::Listing(*request), done),
-            Input::Lease(_) => self.close(at, RequestKey::Lease, done),
+            Input::Lease(_) | Input::LeaseUnchanged => self.close(at, RequestKey::Lease, done),
             Input::Watched {
                 request,
                 event: WatchEvent::Ended(_),

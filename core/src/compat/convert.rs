@@ -151,7 +151,10 @@ convert! {
 
 convert! {
     observed => input,
-    Input { observed::Input::Report(report) => Self::Engine(report.into()), },
+    Input {
+        observed::Input::Report(report) => Self::Engine(report.into()),
+        observed::Input::LeaseUnchanged => Self::Lease(input::LeaseResult::HeldByOther),
+    },
     Refusal { observed::Refusal::NotPermitted(denial, message) => denial.refusal(&message), },
     PodView(view) {
         name: view.name,

@@ -48,6 +48,34 @@ impl Config {
     pub(crate) fn counts_disruptions_across_backoff(&self) -> bool {
         self.rules_version >= 2
     }
+
+    /// SHRINK-2: a lower target removed ready executors while others were still starting.
+    pub(crate) fn keeps_serving_executors(&self) -> bool {
+        self.rules_version >= 3
+    }
+
+    /// SHRINK-2, ROLL: the last ready executor was drained although another one was handing its
+    /// data over.
+    pub(crate) fn keeps_last_peer(&self) -> bool {
+        self.rules_version >= 3
+    }
+
+    /// SHRINK-2: an executor that the engine had reported as failed stayed `unhealthy`, even if the
+    /// cluster had ended it.
+    pub(crate) fn excuses_disrupted_executors(&self) -> bool {
+        self.rules_version >= 3
+    }
+
+    /// SPOT: a drain's deadline ignored the grace period of a disrupted pod, and the time for which
+    /// a pod had already been terminating.
+    pub(crate) fn limits_deadline_to_known_end(&self) -> bool {
+        self.rules_version >= 3
+    }
+
+    /// LIVE-4: a shutdown ended at once if the Lease named another holder, even a crashed one.
+    pub(crate) fn awaits_renewal_at_shutdown(&self) -> bool {
+        self.rules_version >= 3
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

@@ -45,6 +45,10 @@ pub enum Input {
     Report(Report),
     /// The result of a request for the fleet's Lease (LIVE-1).
     Lease(LeaseResult),
+    /// The result of a request to acquire the Lease: another controller holds it, but has not been
+    /// seen to renew it since the previous request. Unlike [`LeaseResult::HeldByOther`], this does
+    /// not end a shutdown, because that controller may have crashed (LIVE-4).
+    LeaseUnchanged,
     /// The result of a list request: all its pages, or the error.
     Listed {
         /// The id of the list request.

@@ -65,6 +65,16 @@ pub struct PodView {
     /// time that the controller observed, which depends on how often the cluster is polled (FAIL-2).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub run_time: Option<Span>,
+    /// The grace period in seconds that the pod's deletion will have, if it has a disruption
+    /// condition (SPOT).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disruption_grace: Option<u32>,
+    /// Whether another container of a running pod has exited, with any code (ROLL).
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    pub sidecar_exited: bool,
+    /// Whether the control plane has lost contact with the pod's node (SHRINK-2).
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    pub node_unreachable: bool,
 }
 
 impl PodView {
@@ -93,6 +103,9 @@ impl PodView {
             worker: WorkerView::default(),
             worker_pod: None,
             run_time: None,
+            disruption_grace: None,
+            sidecar_exited: false,
+            node_unreachable: false,
         }
     }
 

@@ -87,11 +87,12 @@ impl Planner<'_> {
                 _ => continue,
             };
             // SPOT: a disruption may end the executor before the drain timeout.
-            let deadline: Time = self
-                .gate
-                .now
-                .after(timeout)
-                .min(until.map_or(Time::NEVER, Time::from));
+            let known_end = match self.config.limits_deadline_to_known_end() {
+                true => executor.ends_by(),
+                false => until.map(Time::from),
+            };
+            let timed_out = self.gate.now.after(timeout);
+            let deadline = known_end.map_or(timed_out, |end| end.min(timed_out));
             self.plan.notices.push(Notice::Drain {
                 executor: *id,
                 why: *rule,

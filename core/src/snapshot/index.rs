@@ -55,6 +55,9 @@ pub(crate) struct RemovalCandidates {
     /// ROLL: executors that count, were created from an outdated template, and do not serve.
     #[serde(default)]
     pub out_of_service: OrdSet<ExecutorId>,
+    /// ROLL: executors that count and whose pods can never be Ready, by creation time.
+    #[serde(default, skip_serializing_if = "OrdSet::is_empty")]
+    pub never_ready: OrdSet<(Moment, ExecutorId)>,
     /// NEXT: ready executors that were created from a fallback, if the group has
     /// `replace_fallbacks`.
     #[serde(default)]
@@ -102,6 +105,10 @@ impl RemovalCandidates {
         toggle(&mut self.outdated, id, before.outdated, now.outdated);
         let not_serving = &mut self.out_of_service;
         toggle(not_serving, id, before.out_of_service, now.out_of_service);
+        let never_ready = &mut self.never_ready;
+        replace(never_ready, before.never_ready, now.never_ready, |at| {
+            (at, id)
+        });
         toggle(&mut self.fallbacks, id, before.fallback, now.fallback);
     }
 }
@@ -138,6 +145,8 @@ pub(crate) struct GroupKeys {
     pub outdated: bool,
     /// ROLL: whether the executor's template is outdated and the executor does not serve.
     pub out_of_service: bool,
+    /// ROLL: when the executor's pod was created, if it can never be Ready.
+    pub never_ready: Option<Moment>,
     /// NEXT: whether the executor can be replaced when a preferred template is available.
     pub fallback: bool,
 }
@@ -316,6 +325,8 @@ impl<S: Scope> Reducer<'_, S> {
                 idle: idle_key(config, executor),
                 outdated: executor.outdated && is_ready,
                 out_of_service: executor.outdated && counts && executor.is_out_of_service(config),
+                never_ready: (executor.created_at())
+                    .filter(|_| counts && executor.is_never_ready(config)),
                 fallback: executor.template_status.replace_when_possible && is_ready,
             },
             deadline: Some(earliest).filter(|(at, _)| *at < Time::NEVER),

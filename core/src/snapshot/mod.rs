@@ -537,6 +537,7 @@ impl Reducer<'_> {
             Input::Report(Report::Work(report)) => self.apply_work_report(*report),
             Input::Report(Report::Cluster(id, metric)) => self.apply_cluster_metric(*id, *metric),
             Input::Lease(event) => self.apply_lease_event(event),
+            Input::LeaseUnchanged => self.apply_lease_event(&LeaseResult::HeldByOther),
             Input::Listed {
                 started, outcome, ..
             } => {

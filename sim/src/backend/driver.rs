@@ -147,7 +147,7 @@ impl Driver {
 
     pub fn lease_step(&mut self, now: Time, step: LeaseStep) {
         let request = match step {
-            LeaseStep::Say(result) => return self.sender()(Input::Lease(result)),
+            LeaseStep::Say(result) => return self.sender()(self.keeper.to_input(result)),
             LeaseStep::Ask(request) => request,
         };
         let (cluster, serial, messages) =

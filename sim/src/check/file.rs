@@ -128,6 +128,10 @@ pub enum LeaseStep {
     Lost,
     /// The controller reacquires the lease as a new incarnation.
     Won,
+    /// Another controller holds the lease, and has renewed it since the last attempt.
+    Renewed,
+    /// Another controller holds the lease, and has not renewed it since the last attempt.
+    Unchanged,
 }
 
 /// The reason given in a disruption notice.
@@ -233,6 +237,8 @@ pub struct Expect {
     pub create: Option<GroupedIds>,
     pub delete: Option<Ids>,
     pub drain: Option<Ids>,
+    /// The time that each drain notice allowed. Compared only if the key is present.
+    pub deadline: Option<ById<Duration>>,
     pub lose: Option<ById<CausePattern>>,
     pub refuse: Option<Ids>,
     pub label: Option<Ids>,

@@ -3,7 +3,7 @@
 
 use super::file::Expect;
 use super::values::{CausePattern, GroupedIds, Id};
-use evenkeel::core::{ExecutorId, Group, Name, output::Cause};
+use evenkeel::core::{ExecutorId, Group, Name, Span, output::Cause};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The controller's output since the previous expectation, by kind.
@@ -12,6 +12,7 @@ pub struct Observed {
     pub create: BTreeMap<ExecutorId, Group>,
     pub delete: BTreeSet<ExecutorId>,
     pub drain: BTreeSet<ExecutorId>,
+    pub deadline: BTreeMap<ExecutorId, Span>,
     pub lose: BTreeMap<ExecutorId, Cause>,
     pub refuse: BTreeSet<ExecutorId>,
     pub label: BTreeSet<ExecutorId>,
@@ -160,6 +161,18 @@ impl Observed {
         if expected.avoid.is_some() {
             let expected = expected.avoid.clone();
             compare(&mut mismatches, "avoid", expected, &self.avoid, options);
+        }
+        if let Some(expected) = &expected.deadline {
+            let expected = expected.0.iter();
+            let expected = expected.map(|(id, time)| (id.resolve(options.incarnation), time.0));
+            let expected = Some(expected.collect());
+            compare(
+                &mut mismatches,
+                "deadline",
+                expected,
+                &self.deadline,
+                options,
+            );
         }
         if let Some(expected) = &expected.restore {
             let expected = expected.iter().map(|id| id.resolve(options.incarnation));

@@ -141,6 +141,9 @@ impl Cluster {
         view.ip = (phase == Phase::Running).then(|| "10.0.0.1".into());
         view.reason = reason.map(name);
         view.disruption = keys.condition.as_ref().map(name);
+        view.disruption_grace = view.disruption.as_ref().map(|_| grace);
+        view.node_unreachable = keys.node_unreachable;
+        view.sidecar_exited = !keys.sidecars.is_empty();
         view.ready = keys
             .ready
             .unwrap_or(phase == Phase::Running && !is_deleting);

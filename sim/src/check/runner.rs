@@ -317,6 +317,8 @@ impl<'a> Runner<'a> {
             }
             Step::Lease(LeaseStep::Lost) => harness.lose_lease()?,
             Step::Lease(LeaseStep::Won) => harness.win_lease()?,
+            Step::Lease(LeaseStep::Renewed) => harness.deny_lease(true)?,
+            Step::Lease(LeaseStep::Unchanged) => harness.deny_lease(false)?,
             Step::Expect(expect) | Step::ExpectWithin(expect) => {
                 let options = CompareOptions {
                     incarnation: harness.incarnation(),

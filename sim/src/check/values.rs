@@ -253,6 +253,7 @@ pub struct PodKeys {
     pub deleting: Option<bool>,
     pub grace: Option<Duration>,
     pub ready: Option<bool>,
+    pub node_unreachable: bool,
     pub condition: Option<String>,
     pub waiting: Option<String>,
     pub exit_code: Option<i32>,

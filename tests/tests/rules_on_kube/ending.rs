@@ -17,7 +17,8 @@ use evenkeel_tests::{
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// An executor evicted through the API is replaced, and does not count as a failure.
+/// An executor evicted through the API is drained within its grace period, is replaced, and does not
+/// count as a failure.
 pub async fn evicted(env: &mut TestEnv) {
     let fleet = env.fleet("evicted").await;
     let builder = fleet_builder(&fleet, config()).group("workers", 3, template(pod()));
@@ -31,6 +32,14 @@ pub async fn evicted(env: &mut TestEnv) {
             engine.lost() == lost
         })
         .await;
+    let grace_ends = engine.handle.now().after(Span::seconds(30));
+    let is_in_time =
+        |it: &Notice| matches!(it, Notice::Drain { deadline, .. } if *deadline <= grace_ends);
+    assert!(
+        engine.notices().iter().any(is_in_time),
+        "{:?}",
+        engine.notices()
+    );
     engine.wait_for_target(TIMEOUT).await;
     assert_eq!(engine.status().groups["workers"].failures, 0);
     assert_eq!(engine.lost(), lost);
@@ -101,6 +110,9 @@ pub async fn node_deleted(env: &mut TestEnv) {
         .delete(&format!("/api/v1/nodes/{node}"), &json!({}))
         .await;
     deleted.expect("deleted");
+    // An engine notices a broken connection long before the cluster reports anything.
+    let reported = engine.handle.failed(on_node[0], "the connection broke");
+    reported.expect("the fleet is running");
     engine
         .wait_until(
             "all executors on the node are lost",

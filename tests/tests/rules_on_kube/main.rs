@@ -8,6 +8,7 @@ mod extras;
 mod metadata;
 mod permissions;
 mod rejections;
+mod removing;
 mod rolling;
 mod starting;
 
@@ -27,6 +28,7 @@ const CASES: &[(&str, Case)] = cases! {
     starting: image_never_pulls, sidecar_failed;
     ending: evicted, lost_label, node_deleted, owned_by_a_set, held_by_a_finalizer;
     metadata: labels_replaced, owners_dropped;
+    removing: pending_goes_first, shutdown_after_a_crash;
     rolling: new_template;
     permissions: each_permission_needed, owner_forbidden, log_forbidden;
     events: events_of_a_full_quota, events_of_a_lost_watch, events_forbidden;

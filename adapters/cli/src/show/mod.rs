@@ -36,6 +36,8 @@ pub fn describe_shutdown(policy: Option<Shutdown>) -> &'static str {
         Some(Shutdown::Delete) => "deleting all executors",
         Some(Shutdown::Drain) => "draining all executors, then deleting them",
         Some(Shutdown::Leave) => "leaving the executors running",
-        None => "this controller does not hold the lease, so the fleet is unchanged",
+        None => {
+            "this controller does not hold the lease, and changes nothing while its holder is alive"
+        }
     }
 }

@@ -17,6 +17,7 @@ use super::groups::rolls::Rolls;
 use evenkeel_core::{
     Span, Time,
     input::{Checkpoint, Failure, LeaseResult},
+    observed::Input,
     output::LeaseOperation,
 };
 use evenkeel_port::{Lease, LeaseError, LeaseRequest, LeaseSpec};
@@ -33,6 +34,10 @@ pub struct LeaseKeeper {
     last_known: Option<Lease>,
     /// Another holder's Lease, and the local time since which it has been unchanged.
     unchanged_since: Option<(Lease, Time)>,
+    /// When another holder's Lease was last read.
+    other_read_at: Time,
+    /// Whether the last operation showed that another holder is alive.
+    is_other_alive: bool,
     /// The executor numbering, if it is stored in the Lease.
     numbers: Option<Numbers>,
     /// The rollouts, if they are stored in the Lease.
@@ -100,6 +105,8 @@ impl LeaseKeeper {
             state: State::Idle,
             last_known: None,
             unchanged_since: None,
+            other_read_at: Time(0),
+            is_other_alive: false,
             numbers: None,
             rolls: None,
             targets: None,
@@ -151,9 +158,20 @@ impl LeaseKeeper {
         Some(self.identity.describe_holder(lease.spec.holder.as_deref()?))
     }
 
+    /// Converts the result of the last operation to the controller's input.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn to_input(&self, result: LeaseResult) -> Input {
+        match result {
+            LeaseResult::HeldByOther if !self.is_other_alive => Input::LeaseUnchanged,
+            result => Input::Lease(result),
+        }
+    }
+
     /// Starts a lease operation. `now` is the shell's monotonic time. `wall` is the wall-clock
     /// time, which is written for other readers and never used for expiry.
     pub fn begin(&mut self, now: Time, wall: Timestamp, operation: LeaseOperation) -> LeaseStep {
+        self.is_other_alive = false;
         let request = match (&operation, &self.last_known) {
             (LeaseOperation::Take, _) => return self.start_read(operation),
             (LeaseOperation::Renew { .. }, None) => return self.finish(LeaseResult::Lost),
@@ -229,9 +247,11 @@ impl LeaseKeeper {
                 self.targets = None;
                 self.begin(now, wall, operation)
             }
-            // The cluster withholds the Lease, so the last holder that was seen is out of date.
+            // The cluster withholds the Lease while a live process has locked it, so the last
+            // holder that was seen is out of date.
             (State::Reading(_), Err(LeaseError::Conflict)) => {
                 self.unchanged_since = None;
+                self.is_other_alive = true;
                 self.finish(LeaseResult::HeldByOther)
             }
             (
@@ -336,9 +356,12 @@ impl LeaseKeeper {
         if *holder == self.identity.to_string() || self.identity.knows_dead(holder) {
             return true;
         }
+        let previous_read = std::mem::replace(&mut self.other_read_at, now);
         match &self.unchanged_since {
             Some((seen, since)) if seen == lease => now.since(*since) >= self.duration_of(lease),
-            _ => {
+            seen => {
+                // A change since a much earlier read says nothing about the present.
+                self.is_other_alive = seen.is_some() && now.since(previous_read) < self.duration;
                 self.unchanged_since = Some((lease.clone(), now));
                 false
             }

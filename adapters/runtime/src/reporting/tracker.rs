@@ -9,7 +9,7 @@ use super::{
 use crate::diagnostic::{Diagnostic, Operation};
 use evenkeel_core::{
     ActionId, Controller, ExecutorId, Group, Name,
-    input::{Failure, LeaseResult},
+    input::{Failure, LeaseResult, Shutdown},
     observed::{Error, Input, Outcome, Refusal, WatchEnd, WatchEvent},
 };
 use evenkeel_port::{JobErrors, template::Extras};
@@ -127,6 +127,7 @@ impl DiagnosticTracker {
                 }
                 self.update(Operation::Lease, None)
             }
+            Input::LeaseUnchanged => self.update(Operation::Lease, None),
             Input::Answered { outcome, .. } => match outcome {
                 // Of the permissions that an action needs, only this read is not already reported
                 // as a finding for the action's verb.
@@ -159,6 +160,12 @@ impl DiagnosticTracker {
         }
         self.lease_holder = Some(holder.clone());
         Some(Diagnostic::StandingBy { holder })
+    }
+
+    /// Returns a diagnostic if a shutdown that removes executors has left them to the lease's holder.
+    pub fn on_finished(&self, shutdown: Option<Shutdown>) -> Option<Diagnostic> {
+        let holder = self.lease_holder.clone()?;
+        (shutdown != Some(Shutdown::Leave)).then_some(Diagnostic::LeftToOtherDriver { holder })
     }
 
     fn update(&mut self, operation: Operation, error: Option<&Error>) -> Option<Diagnostic> {

@@ -246,14 +246,22 @@ impl Task {
             }
             _ => {}
         }
+        let input = match &lease {
+            // Only a live process can hold a lock, so no renewal has to show that.
+            _ if result == LeaseResult::HeldByOther && self.cluster.lease_blocker().is_some() => {
+                Input::Lease(result)
+            }
+            Lease::On(keeper) => keeper.to_input(result),
+            Lease::Off => Input::Lease(result),
+        };
         self.lease = Some(lease);
         if has_restored_targets {
             // The controller needs the targets before the checkpoint. Otherwise they would look
             // like a change, which resumes a fleet that was suspended as idle (COST).
-            let _ = self.inputs.send(Input::Lease(result).into());
+            let _ = self.inputs.send(input.into());
             return None;
         }
-        Some(Input::Lease(result))
+        Some(input)
     }
 
     /// Handles a message and returns the resulting controller input, if any.
@@ -543,7 +551,11 @@ impl Task {
                     .update_queued(self.controller.snapshot());
                 self.status.publish(status);
             }
-            Output::Finished => return true,
+            Output::Finished => {
+                let shutdown = self.controller.desired().shutdown;
+                self.emit_diagnostics(self.diagnostics.on_finished(shutdown));
+                return true;
+            }
         }
         false
     }

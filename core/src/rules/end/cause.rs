@@ -64,6 +64,21 @@ pub(crate) fn from_absence(executor: &Executor) -> Arc<TerminationReason> {
     TerminationReason::new(cause(executor, &signs, &evidence), evidence)
 }
 
+/// SHRINK-2: replaces the cause `unhealthy` if `view` shows that the cluster has ended the executor.
+/// An engine sees a broken connection long before the control plane notices a lost node.
+pub(crate) fn excuse_if_disrupted(config: &Config, executor: &mut Executor, view: &PodView) {
+    let is_unhealthy = matches!(executor.end_cause(), Some(Cause::Unhealthy { .. }));
+    if !is_unhealthy || executor.has_ended() || !config.excuses_disrupted_executors() {
+        return;
+    }
+    let shown = view.disruption.as_ref();
+    let kind = shown.and_then(|_| classify_disruption(executor, view).ok());
+    let kind = kind.or(view.node_unreachable.then_some(Disruption::NodeLost));
+    if let Some(kind) = kind.or(executor.disruption) {
+        executor.termination_reason = Some(TerminationReason::new(kind.cause(), evidence(view)));
+    }
+}
+
 /// Returns the cause of the controller's own delete, if one was issued.
 fn own_delete_cause(executor: &Executor) -> Option<&Cause> {
     match &executor.lifecycle {

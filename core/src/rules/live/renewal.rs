@@ -32,6 +32,9 @@ pub(crate) struct LeaseScheduler {
     pending_checkpoint: Option<Arc<Checkpoint>>,
     /// Whether the last response showed that another controller holds the lease.
     pub held_by_other: bool,
+    /// When the last response arrived, if it showed that the other controller is alive.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub other_seen_at: Option<Time>,
 }
 
 impl LeaseScheduler {
@@ -40,6 +43,7 @@ impl LeaseScheduler {
         let third = Span(config.living.lease_duration.0 / 3);
         let writing = self.writing.take();
         self.held_by_other = matches!(event, LeaseResult::HeldByOther | LeaseResult::Lost);
+        self.other_seen_at = (*event == LeaseResult::HeldByOther).then_some(at);
         let delay = match event {
             LeaseResult::Held { .. } => {
                 self.tries = 0;

@@ -125,7 +125,7 @@ impl Controller {
                     Shutdown::Drain | Shutdown::Delete => LeaseOperation::Remove,
                 };
                 self.outputs.push_back(Output::Lease(request));
-            } else if self.lease.held_by_other
+            } else if self.is_left_to_other(shutdown)
                 || self.snapshot.leadership.namespace_missing
                 || shutdown == Shutdown::Leave
                 || self.shutdown.tries > 0
@@ -142,6 +142,16 @@ impl Controller {
         }
     }
 
+    /// Returns whether the fleet belongs to another controller. A shutdown that removes executors
+    /// needs recent evidence that it is alive, because a crashed one also stays in the Lease.
+    fn is_left_to_other(&self, shutdown: Shutdown) -> bool {
+        if shutdown == Shutdown::Leave || !self.config.awaits_renewal_at_shutdown() {
+            return self.lease.held_by_other;
+        }
+        let (now, duration) = (self.snapshot.now(), self.config.living.lease_duration);
+        (self.lease.other_seen_at).is_some_and(|at| now.since(at) < duration)
+    }
+
     /// Returns whether releasing the lease is the only remaining step of the shutdown.
     fn can_release_lease(&mut self, shutdown: Shutdown) -> bool {
         // Clear the timer first, because a controller that has lost the lease must not wake up for
@@ -151,7 +161,7 @@ impl Controller {
         if !snapshot.leadership.is_held() {
             // If another controller holds the lease, it owns the fleet. If the namespace is
             // missing, there is no fleet to shut down.
-            let not_ours = self.lease.held_by_other || snapshot.leadership.namespace_missing;
+            let not_ours = self.is_left_to_other(shutdown) || snapshot.leadership.namespace_missing;
             let never_led = shutdown == Shutdown::Leave && snapshot.incarnation() == 0;
             return snapshot.has_no_in_flight_actions() && (not_ours || never_led);
         }

@@ -48,6 +48,15 @@ impl Executor {
             && (self.ready_since().is_none() || unregistered)
     }
 
+    /// Returns whether a rollout would wait for this executor forever, because its pod can never be
+    /// Ready. An outdated executor is replaced anyway, and a service's containers restart.
+    pub fn is_never_ready(&self, config: &Config) -> bool {
+        self.seen().is_some_and(|seen| seen.sidecar_exited)
+            && self.awaits_readiness(config)
+            && !(self.outdated && config.group(&self.group).roll.on_change)
+            && self.policy(config).min_ready().is_none()
+    }
+
     pub fn is_pod_ready(&self) -> bool {
         self.ready_since().is_some()
     }
@@ -163,6 +172,8 @@ impl Reducer<'_> {
 
     /// ROLL: releases an old executor.
     pub(crate) fn on_rolled(&mut self, id: ExecutorId, group: &Group) {
+        // The replacement of such an executor may never be Ready either, which must show as a stall.
+        let is_progress = !(self.executors).matches(&id, |it| it.is_never_ready(self.config));
         let (now, snapshot) = (self.now, &mut *self.snapshot);
         if let Some(state) = snapshot.state.groups.get_mut(group) {
             let new = state.rolls.remove(&id).flatten();
@@ -173,7 +184,10 @@ impl Reducer<'_> {
                 let required = state.tally.available() + u32::from(out_of_service);
                 state.required_healthy = state.required_healthy.max(required);
             }
-            (state.rollout_progress_at, state.recovering) = (now, true);
+            state.recovering = true;
+            if is_progress {
+                state.rollout_progress_at = now;
+            }
         }
         self.release(id, Why::Roll, Cause::Rolled);
         if let Some(state) = self.groups.get_mut(group) {

@@ -57,6 +57,7 @@ impl Planner<'_> {
             self.finish_replacements(summary, &mut allowance);
             self.release_out_of_service(summary, &mut allowance);
             self.start_replacements(summary, &mut allowance);
+            self.release_never_ready(summary, &mut allowance);
             self.check_progress(index, summary);
         }
     }
@@ -126,14 +127,20 @@ impl Planner<'_> {
         }
     }
 
+    /// Releases an executor, unless a scale-down needs it as a peer (SHRINK-2). Returns whether it
+    /// was released.
     fn release_old(
         &mut self,
         summary: &GroupSummary<'_>,
         allowance: &mut Allowance,
         id: ExecutorId,
-    ) {
+    ) -> bool {
+        if (self.snapshot.executors).matches(&id, |it| self.is_last_peer(it)) {
+            return false;
+        }
         self.count_removal(summary, allowance, id);
         self.plan.rolled.push((id, summary.group.clone()));
+        true
     }
 
     /// Releases the executors that are being replaced and are no longer needed.
@@ -158,9 +165,9 @@ impl Planner<'_> {
                 true => is_above_floor || old.is_out_of_service(config) || !keeps_floor,
                 false => is_above_floor && allowance.may_go_first(old),
             };
-            if can_go || new.is_some_and(|new| self.should_release_early(new)) {
+            let is_due = can_go || new.is_some_and(|new| self.should_release_early(new));
+            if is_due && self.release_old(summary, allowance, *id) {
                 spare = spare.saturating_sub(1);
-                self.release_old(summary, allowance, *id);
             }
         }
     }
@@ -182,9 +189,8 @@ impl Planner<'_> {
             if allowance.newly_rolling == limit {
                 break;
             }
-            if !allowance.removed.contains(id) {
+            if !allowance.removed.contains(id) && self.release_old(summary, allowance, *id) {
                 allowance.newly_rolling += 1;
-                self.release_old(summary, allowance, *id);
             }
         }
     }
@@ -224,15 +230,41 @@ impl Planner<'_> {
         let mut olds = Vec::new();
         for id in picked {
             let old = snapshot.executors.get(&id);
-            if first > 0 && old.is_some_and(|old| allowance.may_go_first(old)) {
+            let may_go_first = first > 0 && old.is_some_and(|old| allowance.may_go_first(old));
+            if may_go_first && self.release_old(summary, allowance, id) {
                 first -= 1;
-                self.release_old(summary, allowance, id);
             } else if (olds.len() as u64) < surge {
                 olds.push(id);
             }
         }
         if periodic_due || !olds.is_empty() {
             self.plan.rolls.insert(summary.group.clone(), olds);
+        }
+    }
+
+    /// Releases an executor whose sidecar has exited, if the rollout has nothing else to wait for.
+    /// The youngest goes first, and only at the age of `backoff_max`. A template whose sidecar
+    /// always exits therefore costs one pod in that time, and no older executor.
+    fn release_never_ready(&mut self, summary: &GroupSummary<'_>, allowance: &mut Allowance) {
+        let (state, roll) = (summary.state, &self.config.group(summary.group).roll);
+        let Some((created_at, id)) = state.candidates.never_ready.get_max() else {
+            return;
+        };
+        let is_due = |every| state.next_rollout_at(every) <= self.gate.now;
+        let is_rolling_out =
+            state.is_rolling_out(roll, summary.rolling()) || roll.every.is_some_and(is_due);
+        let is_settled = summary.counting() == summary.surge_target()
+            && state.tally.healthy == state.tally.counting
+            && state.tally.rolling_out == 0
+            && self.plan.rolled.is_empty()
+            && (self.plan.rolls.get(summary.group)).is_none_or(Vec::is_empty);
+        let release_at = created_at.after(self.config.failing.backoff_max);
+        if is_rolling_out
+            && is_settled
+            && self.stopped.is_none()
+            && self.check_due(Some(release_at), WakeReason::Roll)
+        {
+            self.release_old(summary, allowance, *id);
         }
     }
 

@@ -220,7 +220,9 @@ impl<S: Scope> Reducer<'_, S> {
         }
         close_write(executor, transition.is_first());
         executor.update_resize_retry(self.config);
+        executor.observe_grace_period(self.now, view);
         self.set_termination_reason(executor, view, &transition);
+        cause::excuse_if_disrupted(self.config, executor, view);
         self.apply_disruption_condition(executor, view, &transition);
         self.apply_class_change(id, executor, &transition);
         self.cancel_outdated_deletion(executor, view, &transition);
@@ -296,6 +298,7 @@ impl<S: Scope> Reducer<'_, S> {
             startup_phase_since: startup_phase_since.unwrap_or_default(),
             all_containers_done: matches!(view.phase, Phase::Succeeded | Phase::Failed),
             main_ended: matches!(view.main, Some(ContainerView::Terminated { .. })),
+            sidecar_exited: view.sidecar_exited,
             container: container_report.after(view.main.as_ref()),
             ready_since: is_ready.then(|| ready_since.unwrap_or(now.into())),
         });

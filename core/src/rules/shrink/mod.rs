@@ -4,6 +4,7 @@
 
 pub(crate) mod idle_timeout;
 pub(crate) mod order;
+mod peers;
 pub(crate) mod plan;
 
 use crate::{

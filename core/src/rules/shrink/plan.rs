@@ -9,7 +9,7 @@ use crate::{
     output::Why,
     plan::WakeReason,
     reconcile::{GroupSummary, Planner},
-    snapshot::{MAX_ID, Snapshot},
+    snapshot::{Executor, MAX_ID, Snapshot},
     types::{ExecutorId, Moment, Time},
 };
 use std::cmp::Reverse;
@@ -73,7 +73,10 @@ impl Planner<'_> {
             }
             let pending = u64::from(summary.state.tally.pending).saturating_sub(already_deleted);
             let above_pending = excess.saturating_sub(pending);
-            excess = self.remove_victims(summary, excess);
+            // Without an engine, sparing a pending executor would cost a running one.
+            let protects =
+                self.config.engine != EngineMode::None || !self.config.removes_pending_first();
+            excess = self.remove_victims(summary, excess, protects);
             // WORK: a worker must not go in place of a pending pod that is still protected.
             if self.config.self_reporting(summary.group).is_some()
                 && self.config.removes_pending_first()
@@ -82,7 +85,11 @@ impl Planner<'_> {
             }
             excess = excess.saturating_sub(self.surplus_for_rollout(summary));
             if excess > 0 {
-                self.release_idle(summary, excess);
+                // A pending executor is not protected at the expense of an idle one either.
+                let spared = self.release_idle(summary, excess);
+                if spared > 0 {
+                    self.remove_victims(summary, spared, false);
+                }
             }
         }
     }
@@ -100,13 +107,16 @@ impl Planner<'_> {
     }
 
     /// Deletes or withdraws victims in rank order. Returns the excess that idle executors should
-    /// cover, which is 0 if no more writes can be issued now.
-    fn remove_victims(&mut self, summary: &GroupSummary<'_>, mut excess: u64) -> u64 {
+    /// cover, which is 0 if no more writes can be issued now. `protects` applies
+    /// `pending_protection`.
+    fn remove_victims(
+        &mut self,
+        summary: &GroupSummary<'_>,
+        mut excess: u64,
+        protects: bool,
+    ) -> u64 {
         let protection = self.config.shrinking.pending_protection;
         let oldest_protected = Moment::from(self.gate.now).before(protection);
-        // Without an engine, sparing a pending executor would cost a running one.
-        let protects =
-            self.config.engine != EngineMode::None || !self.config.removes_pending_first();
         for rank in [
             Rank::Refused,
             Rank::Unclear,
@@ -145,13 +155,21 @@ impl Planner<'_> {
                 Some(mut zones) => Box::new(zones.balanced_order(victims).into_iter()),
                 None => Box::new(victims),
             };
+            let mut allowed = match rank {
+                Rank::Running => self.ready_above_target(summary),
+                _ => u64::MAX,
+            };
             for id in victims {
                 if excess == 0 {
                     return 0;
                 }
-                if self.is_deleted_by_plan(id) {
+                if allowed == 0 {
+                    break;
+                }
+                if self.is_deleted_by_plan(id) || self.plan.withdrawn.contains(&id) {
                     continue;
                 }
+                allowed -= 1;
                 if rank == Rank::Refused {
                     self.plan.withdrawn.push(id);
                 } else if !self.delete_victim(id, rank) {
@@ -199,23 +217,32 @@ impl Planner<'_> {
         }
     }
 
-    /// Returns the number of the fleet's ready executors, less those that this plan may remove.
-    fn remaining_peers(&self) -> u64 {
-        let ready = self.groups.iter().map(|it| u64::from(it.state.tally.ready));
-        let removed = self.plan.released.len() + self.plan.deleted().count();
-        ready.sum::<u64>().saturating_sub(removed as u64)
+    /// Returns how many ready executors a lower target may still remove. The others stay until
+    /// executors that are starting can take their place, because those may never serve.
+    fn ready_above_target(&self, summary: &GroupSummary<'_>) -> u64 {
+        if !self.config.keeps_serving_executors() {
+            return u64::MAX;
+        }
+        let is_ready =
+            |it: &Executor| it.group == *summary.group && it.counts() && it.is_ready(self.config);
+        let deleted = self.plan.deleted();
+        let deleted = deleted.filter(|(id, _)| self.snapshot.executors.matches(id, is_ready));
+        let remaining = u64::from(summary.state.tally.ready).saturating_sub(deleted.count() as u64);
+        remaining.saturating_sub(summary.target)
     }
 
     /// SHRINK-2, `scale_down: idle`: releases up to `excess` idle executors, lowest `keep` first,
-    /// then longest idle.
-    fn release_idle(&mut self, summary: &GroupSummary<'_>, mut excess: u64) {
+    /// then longest idle. Returns how many more would go if the rest of the group were ready.
+    fn release_idle(&mut self, summary: &GroupSummary<'_>, mut excess: u64) -> u64 {
         let config = self.config.group(summary.group);
         let Some(timeout) = idle_timeout(config, summary.state) else {
-            return;
+            return 0;
         };
-        if config.consolidate {
-            excess = excess.min(self.remaining_peers().saturating_sub(1));
+        let peers = self.remaining_peers();
+        if config.consolidate || (excess >= peers && self.is_handing_over()) {
+            excess = excess.min(peers.saturating_sub(1));
         }
+        let (mut allowed, mut spared) = (self.ready_above_target(summary), 0);
         let now = self.gate.now;
         let candidates = &summary.state.candidates;
         let idle = || {
@@ -249,21 +276,24 @@ impl Planner<'_> {
             Box::new(idle().map(|(_, eligible_at, id)| (eligible_at, id)))
         };
         for (eligible_at, id) in idle {
-            if excess == 0 {
-                return;
+            if spared == excess {
+                break;
             }
             if self.is_deleted_by_plan(id) {
                 continue;
             }
             if eligible_at > now {
                 self.wake_at(eligible_at, WakeReason::Idle);
+            } else if allowed == 0 {
+                spared += 1;
             } else if self.try_spend_delete() {
                 self.plan.released.push(id);
-                excess = excess.saturating_sub(1);
+                (excess, allowed) = (excess - 1, allowed - 1);
             } else {
-                return;
+                break;
             }
         }
+        spared
     }
 }
 

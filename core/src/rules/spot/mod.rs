@@ -2,9 +2,10 @@
 //! `protect_busy`.
 
 use crate::{
+    observed::PodView,
     output::{Cause, Why},
     snapshot::{Executor, Lifecycle, Reducer, Scope},
-    types::Time,
+    types::{Span, Time},
 };
 use serde::{Deserialize, Serialize};
 
@@ -34,6 +35,29 @@ impl Disruption {
     }
 }
 
+impl Executor {
+    /// Returns the earliest time at which the cluster is known to end the executor.
+    pub fn ends_by(&self) -> Option<Time> {
+        self.extra.as_deref()?.ends_by
+    }
+
+    /// Records when the grace period ends, if the pod is being deleted or is about to be.
+    pub fn observe_grace_period(&mut self, now: Time, view: &PodView) {
+        if let Some(grace) = view.deleting.or(view.disruption_grace) {
+            self.record_end(now.after(Span::seconds(grace.into())));
+        }
+    }
+
+    /// Records that the cluster ends the executor by `at`, if a drain notice may still need that.
+    fn record_end(&mut self, at: Time) {
+        let may_be_drained =
+            !self.lifecycle.is_deleted() || self.lifecycle.has_conditional_delete();
+        if may_be_drained && self.ends_by().is_none_or(|known| at < known) {
+            self.extra_mut().ends_by = Some(at);
+        }
+    }
+}
+
 impl<S: Scope> Reducer<'_, S> {
     /// SPOT: handles a warning that the executor is about to be lost. It is drained immediately, or
     /// deleted if it is neither registered nor running.
@@ -45,6 +69,9 @@ impl<S: Scope> Reducer<'_, S> {
     ) {
         if executor.has_ended() {
             return;
+        }
+        if let Some(until) = until {
+            executor.record_end(until);
         }
         let kind = *executor.disruption.get_or_insert(kind);
         self.count_disruption(executor);

@@ -132,7 +132,7 @@ impl Idle {
     }
 }
 
-/// Optional per-executor data for ROLL, CLAIM, SIZE, MORE and WORK.
+/// Optional per-executor data for ROLL, CLAIM, SIZE, MORE, SPOT and WORK.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Extra {
     pub metrics: BTreeMap<Name, i64>,
@@ -159,6 +159,9 @@ pub(crate) struct Extra {
     /// MORE: since when the executor's create has waited for quota that larger executors use.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waits_for_quota_since: Option<Time>,
+    /// SPOT: the earliest time at which the cluster is known to end the executor.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ends_by: Option<Time>,
     /// The claims that the pod uses or will use.
     pub claims: Vec<Name>,
     /// MORE: the extra resources that the executor is created with, beyond its template.

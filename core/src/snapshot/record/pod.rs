@@ -67,6 +67,9 @@ pub(crate) struct Seen {
     /// Whether the main container has terminated.
     #[serde(default, skip_serializing_if = "crate::is_default")]
     pub main_ended: bool,
+    /// ROLL: whether another container has exited, so that the pod can never be Ready again.
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    pub sidecar_exited: bool,
     /// Whether the kubelet has reported a status for the main container.
     #[serde(default)]
     pub container: ContainerReport,

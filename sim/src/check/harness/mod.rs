@@ -347,6 +347,14 @@ impl Harness {
         self.send_and_settle(Input::Lease(LeaseResult::Lost))
     }
 
+    /// Responds to an attempt to acquire the lease that another controller holds.
+    pub fn deny_lease(&mut self, was_renewed: bool) -> Result<(), Livelock> {
+        self.send_and_settle(match was_renewed {
+            true => Input::Lease(LeaseResult::HeldByOther),
+            false => Input::LeaseUnchanged,
+        })
+    }
+
     /// Gives the lease back to the controller as a new incarnation.
     pub fn win_lease(&mut self) -> Result<(), Livelock> {
         self.lease_lost = false;
@@ -459,6 +467,7 @@ impl Harness {
             } => {
                 self.observed.drain.insert(*executor);
                 let remaining = deadline.since(self.local_time());
+                self.observed.deadline.insert(*executor, remaining);
                 (
                     format!("drain {}, within {} ms", name(executor), remaining.0),
                     Some(reason.rule().to_owned()),
