@@ -277,6 +277,7 @@ impl ControllerModel {
                 }
                 LeaseResult::Failed(_) => {}
             },
+            Input::LeaseUnchanged => self.held_until = None,
             Input::Listed {
                 request, outcome, ..
             } => {

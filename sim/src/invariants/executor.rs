@@ -92,6 +92,9 @@ pub struct ExecutorRecord {
     /// Whether the pod was running and Ready in its latest observation.
     #[serde(skip)]
     pub(super) pod_ready: Observed,
+    /// Whether the pod was running in its latest observation.
+    #[serde(skip)]
+    pub(super) running: Observed,
     /// Whether the pod had to leave its node in its latest observation.
     #[serde(skip)]
     pub(super) displaced: Observed,
@@ -252,6 +255,7 @@ impl ExecutorRecord {
     pub(super) fn observe_status(&mut self, view: &PodView, uncertain: bool) {
         let is_ready = view.phase == Phase::Running && view.ready;
         self.pod_ready.update(is_ready, uncertain);
+        self.running.update(view.phase == Phase::Running, uncertain);
         self.displaced.update(view.worker.displaced, uncertain);
         self.scheduled.update(view.node.is_some(), uncertain);
         let is_queued = view.conditions.queued;

@@ -3,6 +3,7 @@
 //! pod with the same name.
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, ground_truth::ActualPod, violated};
+use crate::test_case::TEMPLATE_MEMORY;
 use evenkeel::core::{
     ExecutorId, Output, Revision, Span,
     config::{EngineMode, Shrink},
@@ -20,6 +21,9 @@ pub struct JustifiedDeletes {
     /// Executors whose template was outdated when their delete was issued. The delete may be
     /// retried even if the template is reverted.
     outdated: BTreeSet<ExecutorId>,
+    /// Executors whose pod may have had more memory than its template when a startup timeout deleted
+    /// it. A controller cannot know that about a pod that it has adopted.
+    maybe_enlarged: BTreeSet<ExecutorId>,
     /// The startup timeouts of self-reporting workers, by process, with the revision that each
     /// delete requires. A later report is answered with `wait`, which is a worker's form of a refused
     /// registration, so the delete may be retried at that revision.
@@ -71,6 +75,13 @@ impl Invariant for JustifiedDeletes {
                     && pod.is_some_and(|pod| is_outdated(ground_truth, *process, pod))
                 {
                     self.outdated.insert(*executor);
+                }
+                let is_adopted = record.is_some_and(|record| record.creates == 0);
+                let is_enlarged = |pod: &ActualPod| {
+                    (pod.view.memory).is_some_and(|memory| memory.limit > TEMPLATE_MEMORY)
+                };
+                if *rule == Why::Grow6 && (is_adopted || pod.is_some_and(is_enlarged)) {
+                    self.maybe_enlarged.insert(*executor);
                 }
                 check_not_needed(ground_truth, *process, *executor, *rule)?;
                 // SERVICE: an exit ends the drain, but only at the revision that shows it.
@@ -149,8 +160,9 @@ impl Invariant for JustifiedDeletes {
                 let group = pod.and_then(|pod| pod.view.labels.group.as_ref());
                 let has_no_alternative = group.is_none_or(|group| {
                     let group = ground_truth.config.group(group);
-                    let may_shrink = group.more_memory.and(group.more_memory_timeout);
-                    group.fallbacks.is_empty() && may_shrink.is_none()
+                    let may_shrink = group.more_memory.and(group.more_memory_timeout).is_some()
+                        && self.maybe_enlarged.contains(executor);
+                    group.fallbacks.is_empty() && !may_shrink
                 });
                 if is_waiting && has_no_alternative && *rule == Why::Grow6 {
                     return violated(format!(
@@ -227,7 +239,7 @@ fn is_outdated(ground_truth: &GroundTruth, process: u32, pod: &ActualPod) -> boo
 }
 
 /// Checks that a group with `consolidate` drains an idle executor only while another one can take
-/// over its data.
+/// over its data, and that no rollout or scale-down then drains the last such peer.
 fn check_not_last_peer(
     ground_truth: &GroundTruth,
     process: u32,
@@ -237,22 +249,34 @@ fn check_not_last_peer(
     let Some(model) = ground_truth.processes.get(&process) else {
         return Ok(());
     };
-    let is_consolidated = model.executors.get(&executor).is_some_and(|record| {
-        ground_truth.config.group(&record.group).consolidate && !record.is_leaving()
-    });
+    let Some(record) = model.executors.get(&executor).filter(|it| !it.is_leaving()) else {
+        return Ok(());
+    };
+    let config = &ground_truth.config;
     let mut others = model.executors.iter().filter(|(id, _)| **id != executor);
-    let has_peer = others.any(|(_, other)| {
-        // A rollout is planned after the scale-down, and may then take the peer in the same plan.
-        let is_rolled_now =
-            other.draining == Some(ground_truth.now) && other.drain_rule == Some(Why::Roll);
-        other.registered && (other.may_stay() || is_rolled_now)
-    });
-    if rule == Why::Shrink2 && is_consolidated && !has_peer {
+    if !matches!(rule, Why::Shrink2 | Why::Roll)
+        || !config.every_group().any(|group| group.consolidate)
+        || (others.clone()).any(|(_, other)| other.registered && other.may_stay())
+    {
+        return Ok(());
+    }
+    if rule == Why::Shrink2 && config.group(&record.group).consolidate {
         return violated(format!(
             "executor {executor} was drained for being idle, although it was the last one"
         ));
     }
-    Ok(())
+    let handing_over = others.find(|(id, other)| {
+        config.group(&other.group).consolidate
+            && other.drain_rule == Some(Why::Shrink2)
+            && !other.gone
+            && is_still_draining(ground_truth, process, **id, Why::Shrink2)
+    });
+    match handing_over.filter(|_| record.registered) {
+        Some((other, _)) => violated(format!(
+            "executor {executor} was drained, although it was the last peer of executor {other}"
+        )),
+        None => Ok(()),
+    }
 }
 
 /// Checks that a scale-down does not take the group below its target.
@@ -304,7 +328,11 @@ fn check_not_needed(
 
 /// MOVE: returns whether the executor is an unavailable worker of a rollout's new template, and a
 /// displaced worker's replacement needs its room.
-fn makes_room_for_move(ground_truth: &GroundTruth, process: u32, executor: ExecutorId) -> bool {
+pub(super) fn makes_room_for_move(
+    ground_truth: &GroundTruth,
+    process: u32,
+    executor: ExecutorId,
+) -> bool {
     let model = &ground_truth.processes[&process];
     let record = &model.executors[&executor];
     let service = ground_truth.config.service(&record.group);

@@ -27,21 +27,41 @@ pub struct MemoryAfterOom {
     refused: BTreeMap<(u32, Group), RefusedMemory>,
     /// The server's refusal in the current input, if it is one.
     refusal: Option<MemoryRefusal>,
-    /// Whether the current input may show that a pod is gone.
-    has_removed_pod: bool,
-    /// For each process: the groups that had an executor on a node after the previous input.
-    scheduled: BTreeMap<u32, BTreeSet<Group>>,
+    /// The placement that each process knew after its previous input.
+    placements: BTreeMap<u32, Placement>,
 }
 
-/// Returns the groups that have an executor on a node, if any group can grow.
-fn scheduled_groups(controller: &Controller) -> BTreeSet<Group> {
-    let mut groups = controller.config().every_group();
-    if groups.all(|group| group.more_memory.is_none()) {
-        return BTreeSet::new();
+/// Which of a controller's executors have a node. Empty unless a group can grow.
+#[derive(Clone, Debug, Default)]
+struct Placement {
+    /// The groups that have an executor on a node.
+    scheduled: BTreeSet<Group>,
+    /// For each group and enlarged size, when its oldest pod without a node was created.
+    waiting_since: BTreeMap<(Group, u64), Time>,
+}
+
+impl Placement {
+    fn of(controller: &Controller) -> Self {
+        let (snapshot, mut placement) = (controller.snapshot(), Self::default());
+        let mut groups = controller.config().every_group();
+        if groups.all(|group| group.more_memory.is_none()) {
+            return placement;
+        }
+        for (_, executor) in snapshot.executors() {
+            let group = executor.group();
+            if executor.node().is_some() {
+                (placement.scheduled).extend(executor.counts().then(|| group.clone()));
+            } else if let Some(memory) = executor.grant().memory
+                && let Some(age) = executor.age(snapshot.now())
+            {
+                let created = snapshot.now().before(age);
+                let oldest = placement.waiting_since.entry((group.clone(), memory));
+                let oldest = oldest.or_insert(created);
+                *oldest = created.min(*oldest);
+            }
+        }
+        placement
     }
-    let executors = controller.snapshot().executors().map(|(_, it)| it);
-    let on_nodes = executors.filter(|it| it.counts() && it.node().is_some());
-    on_nodes.map(|it| it.group().clone()).collect()
 }
 
 impl MemoryAfterOom {
@@ -68,10 +88,11 @@ impl MemoryAfterOom {
     /// replaces.
     fn on_input_handled(&mut self, process: u32, controller: &Controller) -> Result {
         let snapshot = controller.snapshot();
-        let scheduled = scheduled_groups(controller);
-        let before = self.scheduled.insert(process, scheduled.clone());
-        let mut kept_running = before.unwrap_or_default();
-        kept_running.retain(|group| scheduled.contains(group));
+        let after = Placement::of(controller);
+        let before = self.placements.insert(process, after.clone());
+        // The input that reveals an expired wait may also remove the pod, or show it for the first
+        // time.
+        let placements = [before.unwrap_or_default(), after];
         for (group, refused) in snapshot.refused_memory() {
             let key = (process, group.clone());
             self.required.remove(&key);
@@ -82,22 +103,27 @@ impl MemoryAfterOom {
             let config = controller.config().group(group);
             let timeouts = config.fallbacks.iter().map(|fallback| fallback.after);
             let of_gang = config.minimum.map(|minimum| Span(minimum.within.0 / 2));
-            let divisor = if kept_running.contains(group) { 1 } else { 2 };
+            let kept_running = placements.iter().all(|it| it.scheduled.contains(group));
+            let divisor = if kept_running { 1 } else { 2 };
             let timeout = timeouts
                 .chain(config.more_memory_timeout.map(|it| Span(it.0 / divisor)))
                 .chain(of_gang)
                 .min();
-            let mut has_waited = false;
             for (id, executor) in snapshot.executors() {
                 if executor.group() == group {
                     // The entry stays, so that a retry is not taken for the first request.
                     (self.required_at_create.entry(id)).and_modify(|required| *required = None);
-                    has_waited |= executor.age(snapshot.now()) >= timeout;
                 }
             }
             let is_justified = match refused.why {
-                // The input that reveals the expired wait may also remove the pod.
-                MemoryRefusal::NoNode => has_waited || self.has_removed_pod,
+                MemoryRefusal::NoNode => placements.iter().any(|placement| {
+                    let since = placement
+                        .waiting_since
+                        .get(&(group.clone(), refused.memory));
+                    since
+                        .zip(timeout)
+                        .is_some_and(|(since, wait)| since.after(wait) <= snapshot.now())
+                }),
                 MemoryRefusal::OtherGroup => self.refusal == Some(MemoryRefusal::Quota),
                 why => self.refusal == Some(why),
             };
@@ -189,7 +215,6 @@ impl Invariant for MemoryAfterOom {
     fn check(&mut self, fact: &Fact<'_>, ground_truth: &GroundTruth) -> Result {
         if let Fact::Input { input, .. } = fact {
             self.refusal = refusal_in(input);
-            self.has_removed_pod = matches!(input, Input::Listed { .. } | Input::Watched { .. });
         }
         match fact {
             Fact::InputHandled {

@@ -9,6 +9,7 @@ pub mod controller_model;
 mod convergence;
 mod core_properties;
 mod cost_budget;
+mod drain_deadlines;
 mod exclusive_claims;
 pub mod executor;
 mod executor_limit;
@@ -26,6 +27,7 @@ mod paced_creates;
 mod pending_limit;
 pub mod properties;
 mod rollout_availability;
+mod serving_executors_stay;
 mod status_explains_shortfall;
 mod termination;
 mod unique_ids;
@@ -323,6 +325,8 @@ fn all_invariants() -> Vec<Box<dyn Invariant>> {
         Box::<cost_budget::CostBudget>::default(),
         Box::<rollout_availability::RolloutAvailability>::default(),
         Box::<paced_creates::PacedCreates>::default(),
+        Box::<serving_executors_stay::ServingExecutorsStay>::default(),
+        Box::<drain_deadlines::DrainDeadlines>::default(),
         Box::<convergence::Convergence>::default(),
         Box::<no_phantom_executors::NoPhantomExecutors>::default(),
         Box::<bounded_start_attempts::BoundedStartAttempts>::default(),

@@ -7,7 +7,7 @@ use crate::{
     invariants::{Checker, Violation},
     recorder::Recorder,
     simulation::{FleetSummary, ON_DEMAND, Setup, Simulation},
-    test_case::{Event, GroupSpec, Happening, SpecChange, TestCase},
+    test_case::{Event, GroupSpec, Happening, SpecChange, TEMPLATE_MEMORY, TestCase},
 };
 use evenkeel::{
     PodTemplate,
@@ -337,10 +337,11 @@ fn setup(case: &TestCase, fleet: Name) -> Setup {
 }
 
 fn template(version: u32, spec: &GroupSpec, grace: u32, spot: bool) -> PodTemplate {
+    let memory = format!("{}Gi", TEMPLATE_MEMORY >> 30);
     let mut containers = vec![json!({
         "name": "main", "image": "worker:1",
         "env": [{"name": "VERSION", "value": version.to_string()}],
-        "resources": {"requests": {"memory": "1Gi"}, "limits": {"memory": "1Gi"}},
+        "resources": {"requests": {"memory": memory}, "limits": {"memory": memory}},
     })];
     if spec.sidecar {
         containers.push(json!({"name": "sidecar", "image": "sidecar:1"}));

@@ -11,8 +11,8 @@ use evenkeel::{
     api::labels,
     core::{
         Controller, Group, Name, Span, Time,
-        input::{ContainerView, DesiredChange, KillReason, Phase, Shutdown},
-        observed::{Input, PodView},
+        input::{DesiredChange, KillReason},
+        observed::Input,
         plan::Unmet,
     },
 };
@@ -85,7 +85,6 @@ impl Simulation {
         self.world.set_scheduler(true);
         self.world.set_quota(None);
         self.world.heal();
-        self.remove_pods_that_block_rollouts();
         let baseline = self.setup.world.fault_profile().clone();
         self.world.set_fault_profile(baseline);
         for verb in [
@@ -118,43 +117,6 @@ impl Simulation {
         for name in unlabeled {
             self.force_delete(&name);
         }
-    }
-
-    /// ROLL: deletes the pods that can never be Ready again because a sidecar has exited, if their
-    /// group may need a rollout. The rollout would rightly stall until an operator deletes them.
-    fn remove_pods_that_block_rollouts(&mut self) {
-        let pods = self.world.pods();
-        let names: Vec<Name> = pods.map(|pod| (*pod.metadata.name).into()).collect();
-        let mut views: Vec<PodView> = names
-            .iter()
-            .filter_map(|name| self.pod_view(name))
-            .collect();
-        let blocks_rollout = |view: &PodView| {
-            let may_roll = view.labels.group.as_ref().is_some_and(|group| {
-                let group_config = self.setup.config.group(group);
-                let has_cause = group_config.roll.every.is_some()
-                    || group_config.replace_fallbacks
-                    || self.changed_groups.contains(group);
-                has_cause && group_config.roll.wait_for_ready
-            });
-            let is_running = view.main == Some(ContainerView::Running)
-                || self.is_restarting_without_sidecar(view);
-            may_roll && is_running && view.deleting.is_none() && !view.ready
-        };
-        views.retain(blocks_rollout);
-        for view in views {
-            self.try_world(|world| world.delete_as_other_client(&view.name));
-        }
-    }
-
-    /// Returns whether the main container is about to restart in a pod whose sidecar has exited.
-    /// Without the restart, a pod with only terminated containers would not be Running.
-    fn is_restarting_without_sidecar(&self, view: &PodView) -> bool {
-        view.phase == Phase::Running
-            && self.world.pod(&view.name).is_some_and(|pod| {
-                let containers = &pod.status.container_statuses;
-                containers.len() > 1 && containers.iter().all(|it| it.state.terminated.is_some())
-            })
     }
 
     /// Kills the executors that were falsely reported as registered and are not running.
@@ -324,73 +286,6 @@ impl Simulation {
             checker.check_converged(now, &converged);
         }
         self.checker = Some(checker);
-    }
-
-    /// Checks that the shutdown has completed and left nothing behind. Use
-    /// [`violation`](Self::violation) to get the result.
-    pub fn judge_end(&mut self, shutdown: Shutdown) {
-        if self.violation().is_some() {
-            return;
-        }
-        // A claim is removed shortly after the last pod that used it.
-        let now = self.world.now().after(Span::seconds(60));
-        self.world.advance(now);
-        self.sync_pod_changes();
-        let leftover = self.find_leftover();
-        // A controller without the lease exits immediately and leaves the fleet to the leader, so
-        // only check for leftovers if the lease was removed.
-        let mut models = self
-            .checker
-            .iter()
-            .flat_map(|checker| checker.ground_truth().processes.values());
-        let lease_removed = models.any(|model| model.removed_lease);
-        let finished = self.report.finished;
-        let Some(checker) = &mut self.checker else {
-            return;
-        };
-        if !finished {
-            checker.report_violation(
-                now,
-                "L1",
-                format!("the shutdown ({shutdown:?}) did not complete"),
-            );
-        } else if let Some(leftover) =
-            leftover.filter(|_| shutdown != Shutdown::Leave && lease_removed)
-        {
-            checker.report_violation(
-                now,
-                "S2",
-                format!("{leftover} still exists after the shutdown"),
-            );
-        }
-    }
-
-    /// Returns the name of a pod or claim of the fleet that still exists.
-    fn find_leftover(&self) -> Option<String> {
-        let ground_truth = self.checker.as_ref()?.ground_truth();
-        let pod = ground_truth.pods.values().find(|pod| {
-            let is_ours = pod
-                .executor
-                .is_some_and(|id| ground_truth.ids.contains_key(&id));
-            let name_matches = pod
-                .executor
-                .is_some_and(|id| id.pod_name(&ground_truth.fleet) == pod.view.name);
-            // Skip pods that lacked the fleet label for a while, because it may have been restored
-            // after the controller last checked.
-            let in_view = pod.view.labels.executor.is_some() && !pod.was_out_of_view;
-            let late = ground_truth.late_pods.contains(&pod.view.name);
-            is_ours && name_matches && in_view && !late && pod.view.labels.group.is_some()
-        });
-        if let Some(pod) = pod {
-            return Some(pod.view.name.to_string());
-        }
-        let mut claims = self.world.claims();
-        let claim = claims.find(|claim| {
-            let late = ground_truth.late_claims.contains(&*claim.metadata.name);
-            let exists = claim.metadata.deletion_timestamp.is_none() && !late;
-            claim.is_of(&self.setup.fleet) && exists
-        })?;
-        Some(format!("claim {}", claim.metadata.name))
     }
 
     /// Returns the first invariant violation, if any.

@@ -720,6 +720,7 @@ impl Simulation {
             spec,
         };
         self.try_world(|world| world.lease(&fleet, &taken));
+        self.lease_writes.insert(None, self.world.now());
     }
 
     fn inject_engine_fault(&mut self, fault: EngineFault) {
@@ -802,7 +803,6 @@ impl Simulation {
                 let Some((spec, template)) = spec.zip(version(self, group, *index)) else {
                     return;
                 };
-                self.changed_groups.insert(group.clone());
                 DesiredChange {
                     groups: BTreeMap::from([(group.clone(), DesiredGroup { template, ..spec })]),
                     ..DesiredChange::default()

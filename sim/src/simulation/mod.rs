@@ -9,6 +9,7 @@ mod heal;
 mod inject;
 mod network;
 mod process;
+mod shutdown;
 mod watches;
 
 use crate::{
@@ -94,8 +95,8 @@ pub struct Simulation {
     owners: u32,
     spare_nodes: u32,
     broken_groups: BTreeSet<Group>,
-    /// Groups whose template has been changed.
-    changed_groups: BTreeSet<Group>,
+    /// When each process last wrote the Lease. `None` stands for a holder outside the simulation.
+    lease_writes: BTreeMap<Option<u32>, Time>,
     /// Lifetime of executors that start before the given time. If `None`, executors run until they
     /// are terminated.
     short_lifetime: Option<(Span, Time)>,
@@ -167,7 +168,7 @@ impl Simulation {
             owners: 0,
             spare_nodes: 0,
             broken_groups: BTreeSet::new(),
-            changed_groups: BTreeSet::new(),
+            lease_writes: BTreeMap::new(),
             short_lifetime: None,
             required_memory: None,
             crash_trigger: None,
@@ -597,7 +598,10 @@ impl Simulation {
                     self.call_engine(|engine, ctx| engine.status(&status, ctx));
                 }
             }
-            Output::Finished => self.report.finished |= self.is_newest(serial),
+            Output::Finished => {
+                self.check_handover(serial);
+                self.report.finished |= self.is_newest(serial);
+            }
         }
     }
 

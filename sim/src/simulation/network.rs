@@ -400,7 +400,11 @@ impl Simulation {
 
     fn lease_step(&mut self, process: u32, step: LeaseStep) {
         match step {
-            LeaseStep::Say(update) => self.reply(process, Input::Lease(update)),
+            LeaseStep::Say(result) => {
+                if let Some(index) = self.process_index(process) {
+                    self.reply(process, self.processes[index].keeper.to_input(result));
+                }
+            }
             LeaseStep::Ask(request) => {
                 let fault = self.next_fault(Verb::Lease);
                 let (request_delay, _) = self.delays(fault);
@@ -437,6 +441,9 @@ impl Simulation {
         );
         let is_down = self.is_network_down();
         let actual = (is_applied && !is_down).then(|| self.world.lease(&fleet, request));
+        if !matches!(request, LeaseRequest::Get) && matches!(actual, Some(Ok(_))) {
+            self.lease_writes.insert(Some(process), self.world.now());
+        }
         let response = match (failure_for(fault), actual) {
             (None, Some(response)) => response,
             (failed, _) => Err(LeaseError::Failed(failed.unwrap_or(Failure::Unreachable))),

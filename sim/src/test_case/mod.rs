@@ -22,6 +22,9 @@ use std::collections::BTreeMap;
 /// Version of the test case file format that this release reads and writes.
 pub const FORMAT: u32 = 1;
 
+/// The memory limit in the pod template of every test case, in bytes.
+pub(crate) const TEMPLATE_MEMORY: u64 = 1 << 30;
+
 /// A fleet, its cluster and engine, and the events to inject. Every run of a test case is
 /// identical, byte for byte.
 #[derive(Clone, Debug, PartialEq)]
