@@ -10,7 +10,7 @@ declare -A area_paths=(
   [python]='adapters/python/ examples/python/'
   [helm]='adapters/helm/'
   [suites]='tests/tests/ tests/benches/ adapters/cli/tests/'
-  [sim]='sim/ tests/corpus/ tests/scenarios/ tests/planted/ tests/mutants.json'
+  [sim]='sim/ tests/corpus/ tests/scenarios/ tests/planted/'
   [tutorials]='tests/tutorials/'
 )
 

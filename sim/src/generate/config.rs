@@ -1,7 +1,7 @@
 //! Generates a fleet's config. Values are mostly realistic, often with short timeouts, and extreme
 //! if `absurd-config` is among the faults.
 
-use super::{Generator, PROCESS_KINDS, Size, generate_claims};
+use super::{Generator, NO_BACKOFF, PROCESS_KINDS, Size, generate_claims};
 use crate::test_case::{Kind, TestCase};
 use evenkeel::{
     core::{
@@ -39,8 +39,6 @@ pub(super) fn generate(
         // Over three days, renewing and relisting every minute would dominate the run time.
         config.living.lease_duration = Span::seconds(300);
         config.seeing.relist_every = Some(Span::seconds(300));
-        // So would replacing executors that fail to start, without a backoff and for days.
-        config.failing.backoff_after = config.failing.backoff_after.min(5);
     }
     for name in groups {
         let group = generate_group_config(rng, size);
@@ -83,38 +81,6 @@ pub(super) fn generate(
             .get_or_insert(Span::seconds(60));
     }
     config
-}
-
-/// Generates the config values that come from the secondary random stream.
-pub(super) fn generate_secondary(rng: &mut Generator, config: &mut Config) {
-    let timeouts = [Some(Span::seconds(600)), Some(Span::seconds(3600)), None];
-    config.growing.image_pull_timeout = rng.choose(&timeouts);
-    config.growing.avoid_nodes = rng.percent(50).then(|| AvoidNodes {
-        after: 1 + rng.below(4) as u32,
-        within: rng.choose(&[Span::seconds(60), Span::seconds(600)]),
-        lasts: rng.choose(&[Span::seconds(60), Span::seconds(1800)]),
-        most: 1 + rng.below(3) as u32,
-    });
-    config.failing.short_life = rng.choose(&[Some(Span::seconds(60)), None]);
-}
-
-/// Generates config values that each have their own random stream, so that they do not change
-/// anything else that a seed generates.
-pub(super) fn generate_independent(seed: u64, config: &mut Config) {
-    if Generator::named_stream(seed, "on_max_failures").percent(20) {
-        config.failing.on_max_failures = FailurePolicy::BackOff;
-    }
-    let stream = |name| Generator::named_stream(seed, name);
-    config.failing.rejection_retries =
-        stream("rejection_retries").choose(&[Some(0), Some(0), Some(3), Some(10), None]);
-    let growing = &mut config.growing;
-    growing.api_retry_max = stream("api_retry_max").choose(&[2, 60, 60, 60].map(Span::seconds));
-    growing.max_pending_counts_queued = stream("max_pending_counts_queued").percent(30);
-    growing.avoided_node_timeout =
-        stream("avoided_node_timeout").choose(&[Some(Span::seconds(5)), Some(Span(0)), None]);
-    if stream("application_exit_codes").percent(20) {
-        growing.application_exit_codes = vec![1];
-    }
 }
 
 /// Generates the values that limit each group's rollouts.
@@ -172,7 +138,9 @@ pub(super) fn generate_sizes_and_urgency(rng: &mut Generator, config: &mut Confi
         // A group keeps its size and stays on the fallback while its probes get no node, and this
         // fault is never healed.
         group.replace_fallbacks &= !kinds.contains(&Kind::MemoryCeiling);
+        group.fallbacks_when_queued = kinds.contains(&Kind::Queue) && rng.percent(30);
         if group.more_memory.is_some() {
+            group.more_memory_for_all = rng.percent(40);
             group.more_memory_timeout = Some(rng.choose(&[60, 300].map(Span::seconds)));
             if rng.percent(25) {
                 let env = [("HEAP".to_owned(), "1g".to_owned())];
@@ -268,6 +236,20 @@ fn generate_scale_up_config(rng: &mut Generator, size: Size, config: &mut Config
     growing.start_timeout = rng.choose(&[Some(Span::seconds(60)), Some(Span::seconds(600)), None]);
     growing.register_timeout = Some(rng.choose(&[Span::seconds(60), Span::seconds(600)]));
     growing.image_pull_patience = Some(rng.choose(&[Span::seconds(20), Span::seconds(120)]));
+    let timeouts = [Some(Span::seconds(600)), Some(Span::seconds(3600)), None];
+    growing.image_pull_timeout = rng.choose(&timeouts);
+    growing.avoid_nodes = rng.percent(50).then(|| AvoidNodes {
+        after: 1 + rng.below(4) as u32,
+        within: rng.choose(&[Span::seconds(60), Span::seconds(600)]),
+        lasts: rng.choose(&[Span::seconds(60), Span::seconds(1800)]),
+        most: 1 + rng.below(3) as u32,
+    });
+    growing.avoided_node_timeout = rng.choose(&[Some(Span::seconds(5)), Some(Span(0)), None]);
+    growing.api_retry_max = rng.choose(&[2, 60, 60, 60].map(Span::seconds));
+    growing.max_pending_counts_queued = rng.percent(30);
+    if rng.percent(20) {
+        growing.application_exit_codes = vec![1];
+    }
 }
 
 fn generate_scale_down_config(rng: &mut Generator, config: &mut Config) {
@@ -301,12 +283,17 @@ fn generate_failure_config(rng: &mut Generator, size: Size, config: &mut Config)
     failing.failure_window =
         rng.choose(&[Some(Span::seconds(3600)), Some(Span::seconds(300)), None]);
     failing.healthy_after = rng.choose(&[Span(0), Span::seconds(10)]);
-    failing.backoff_after = rng.choose(&[1, 2, 5, 1_000_000]);
+    failing.backoff_after = rng.choose(&[1, 2, 5, NO_BACKOFF]);
     failing.backoff_window = rng.choose(&[Span::seconds(60), Span::seconds(600)]);
     failing.backoff_first = rng.choose(&[Span::seconds(5), Span::seconds(30)]);
     failing.backoff_max = rng.choose(&[Span::seconds(60), Span::seconds(300)]);
     failing.quota_retry = rng.choose(&[Span::seconds(2), Span::seconds(10)]);
     failing.quota_retry_max = rng.choose(&[Span::seconds(30), Span::seconds(120)]);
+    failing.short_life = rng.choose(&[Some(Span::seconds(60)), None]);
+    failing.rejection_retries = rng.choose(&[Some(0), Some(0), Some(3), Some(10), None]);
+    if rng.percent(20) {
+        failing.on_max_failures = FailurePolicy::BackOff;
+    }
 }
 
 fn generate_group_config(rng: &mut Generator, size: Size) -> GroupConfig {

@@ -1,6 +1,6 @@
 //! Generates the timing and parameters of each kind of fault.
 
-use super::{Generator, Size};
+use super::{Generator, Size, max_faults};
 use crate::test_case::{
     EngineFault, Event, ExecutorReport, ForeignPod, Happening, Kind, PodFault, RequestFault,
     SpecChange, Termination, TestCase, Verb,
@@ -18,13 +18,14 @@ pub(super) fn generate_faults(
     size: Size,
     case: &TestCase,
 ) -> Vec<Happening> {
+    let usual = max_faults(case.lasts);
     let max_count = match kind {
         // Two ceilings could exclude the template too, because a LimitRange gives sidecars memory.
         Kind::BrokenGroup | Kind::MemoryCeiling => 1,
         Kind::OwnerGone | Kind::SecondController | Kind::LeaseTaken | Kind::LeaseRemoved => {
-            1 + size.max_faults() / 12
+            1 + usual / 12
         }
-        Kind::Flapping => size.max_faults() * 3,
+        Kind::Flapping => usual * 3,
         Kind::FullCluster
         | Kind::Gated
         | Kind::Queue
@@ -33,8 +34,8 @@ pub(super) fn generate_faults(
         | Kind::SpotWave
         | Kind::NeverReady
         | Kind::MemoryQuota
-        | Kind::Outgrown => 1 + size.max_faults() / 6,
-        _ => size.max_faults(),
+        | Kind::Outgrown => 1 + usual / 6,
+        _ => usual,
     };
     let count = 1 + rng.below(u64::from(max_count));
     // Sometimes cluster the faults in time, because overlapping faults find bugs that isolated ones
@@ -78,9 +79,6 @@ type Events = Vec<(Span, Event)>;
 const NOW: Span = Span(0);
 
 /// Generates one fault.
-///
-/// The order in which a fault draws its random numbers determines the test case of every seed.
-/// Changing it invalidates the seeds that are stored for the planted bugs.
 fn generate_fault(rng: &mut Generator, kind: Kind, size: Size, case: &TestCase) -> Events {
     let single = request_fault(rng, kind, case)
         .or_else(|| server_fault(rng, kind, size))

@@ -53,14 +53,14 @@ impl Size {
             Self::Large => Span::seconds(3 * 86_400),
         }
     }
+}
 
-    /// Returns the default maximum number of faults of each kind.
-    fn max_faults(self) -> u32 {
-        match self {
-            Self::Small => 6,
-            Self::Middle => 24,
-            Self::Large => 240,
-        }
+/// Returns the default maximum number of faults of each kind in a test case of this duration.
+fn max_faults(duration: Span) -> u32 {
+    match duration {
+        duration if duration < Size::Middle.duration() => 6,
+        duration if duration < Size::Large.duration() => 24,
+        _ => 240,
     }
 }
 
@@ -112,7 +112,7 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
         1..=9 => Size::Middle,
         _ => Size::Small,
     });
-    let mut kinds = generate_kinds(&mut rng, mix);
+    let kinds = generate_kinds(&mut rng, mix);
     let has = |kind: Kind| kinds.contains(&kind);
     let has_process_faults = PROCESS_KINDS.into_iter().any(has) || has(Kind::LeaseRemoved);
     // Process faults require the lease, because a controller cannot know what an earlier process
@@ -121,7 +121,12 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
     let groups = generate_groups(&mut rng, size, &kinds);
     let names: Vec<Group> = groups.keys().cloned().collect();
     let config = config::generate(&mut rng, size, &names, &kinds);
-    let duration = size.duration();
+    // Without a backoff, executors that fail to start are replaced about once per second. Days of
+    // that would take hours to simulate.
+    let duration = match (size, config.failing.backoff_after) {
+        (Size::Large, NO_BACKOFF) => Size::Middle.duration(),
+        _ => size.duration(),
+    };
     let mut case = TestCase {
         seed: rng.0.u64(..),
         lease,
@@ -148,79 +153,21 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
         _ => None,
     };
     case.ends_at = (case.ends.is_some() && rng.percent(30)).then(|| Time(rng.below(duration.0)));
-    // Use separate random streams from here on, so that these values do not change what the main
-    // stream generates.
-    let mut secondary_rng = Generator(fastrand::Rng::with_seed(seed ^ SECONDARY_SEED_MASK));
-    if *mix == Mix::Swarm {
-        kinds.extend(
-            SECONDARY_KINDS
-                .into_iter()
-                .filter(|_| secondary_rng.percent(8)),
-        );
+    if has(Kind::SoldOut) || has(Kind::SpotWave) {
+        config::generate_fallbacks_and_gangs(&mut rng, &mut case);
     }
-    config::generate_secondary(&mut secondary_rng, &mut case.config);
-    config::generate_independent(seed, &mut case.config);
-    let mut spot_rng = Generator::named_stream(seed, SPOT_STREAM);
-    let mut rare_rng = Generator(fastrand::Rng::with_seed(seed ^ RARE_SEED_MASK));
-    if *mix == Mix::Swarm {
-        kinds.extend(SPOT_KINDS.into_iter().filter(|_| spot_rng.percent(8)));
-        kinds.extend(RARE_KINDS.into_iter().filter(|_| rare_rng.percent(4)));
-    }
-    if kinds.iter().any(|kind| SPOT_KINDS.contains(kind)) {
-        config::generate_fallbacks_and_gangs(&mut spot_rng, &mut case);
-    }
-    config::generate_for_rare_faults(&mut rare_rng, &mut case.config, &kinds);
-    let mut memory_rng = Generator::named_stream(seed, "more_memory_for_all");
-    for group in case.config.groups.values_mut() {
-        group.more_memory_for_all = group.more_memory.is_some() && memory_rng.percent(40);
-    }
-    let mut size_rng = Generator::named_stream(seed, "memory sizes");
-    if *mix == Mix::Swarm && kinds.contains(&Kind::Outgrown) {
-        kinds.extend(SIZE_KINDS.into_iter().filter(|_| size_rng.percent(50)));
-    }
-    config::generate_sizes_and_urgency(&mut size_rng, &mut case.config, &kinds);
-    let mut queue_rng = Generator::named_stream(seed, QUEUE_STREAM);
-    if *mix == Mix::Swarm && queue_rng.percent(4) {
-        kinds.push(Kind::Queue);
-    }
-    if kinds.contains(&Kind::Queue) {
-        for group in case.config.groups.values_mut() {
-            group.fallbacks_when_queued = queue_rng.percent(30);
-        }
-    }
-    let mut rollout_rng = Generator::named_stream(seed, ROLLOUT_STREAM);
-    if *mix == Mix::Swarm {
-        let rollout_kinds = ROLLOUT_KINDS.into_iter();
-        kinds.extend(rollout_kinds.filter(|_| rollout_rng.percent(15)));
-    }
-    config::generate_rollout_limits(&mut rollout_rng, &mut case.config);
-    let mut metadata_rng = Generator::named_stream(seed, METADATA_STREAM);
-    if *mix == Mix::Swarm {
-        kinds.extend(
-            METADATA_KINDS
-                .into_iter()
-                .filter(|_| metadata_rng.percent(3)),
-        );
-    }
-    case.engine.idle |= kinds.contains(&Kind::Resting);
-    let mut happenings = generate_engine_events(&mut rng, size, &names);
+    config::generate_for_rare_faults(&mut rng, &mut case.config, &kinds);
+    config::generate_sizes_and_urgency(&mut rng, &mut case.config, &kinds);
+    config::generate_rollout_limits(&mut rng, &mut case.config);
+    case.engine.idle |= has(Kind::Resting);
+    let mut happenings = generate_engine_events(&mut rng, size, duration, &names);
     for kind in &kinds {
-        let rng = match kind {
-            kind if SPOT_KINDS.contains(kind) => &mut spot_rng,
-            kind if RARE_KINDS.contains(kind) => &mut rare_rng,
-            kind if SIZE_KINDS.contains(kind) => &mut size_rng,
-            Kind::Queue => &mut queue_rng,
-            kind if ROLLOUT_KINDS.contains(kind) => &mut rollout_rng,
-            kind if METADATA_KINDS.contains(kind) => &mut metadata_rng,
-            kind if SECONDARY_KINDS.contains(kind) => &mut secondary_rng,
-            _ => &mut rng,
-        };
-        happenings.extend(faults::generate_faults(rng, *kind, size, &case));
+        happenings.extend(faults::generate_faults(&mut rng, *kind, size, &case));
     }
-    if kinds.contains(&Kind::Ends) {
+    if has(Kind::Ends) {
         // Some terminations involve a second container.
         for spec in case.groups.values_mut() {
-            spec.sidecar |= secondary_rng.percent(50);
+            spec.sidecar |= rng.percent(50);
         }
     }
     happenings.retain(|happening| happening.at.0 < duration.0);
@@ -229,44 +176,8 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
     case
 }
 
-const SECONDARY_SEED_MASK: u64 = 0x6265_7369_6465;
-
-/// Fault kinds that are generated from the secondary random stream.
-const SECONDARY_KINDS: [Kind; 3] = [Kind::FullCluster, Kind::Gated, Kind::ShortLives];
-
-/// Fault kinds for groups that have a fallback to other nodes or a minimum gang size.
-const SPOT_KINDS: [Kind; 2] = [Kind::SoldOut, Kind::SpotWave];
-
-/// Name of the random stream for [`SPOT_KINDS`], chosen so that the seeds in `tests/mutants.json`
-/// get none of them.
-const SPOT_STREAM: &str = "other and node types";
-/// Derives the random stream for [`RARE_KINDS`], chosen so that the seeds in `tests/mutants.json`
-/// get none of them.
-const RARE_SEED_MASK: u64 = 0x000b_6d6f_7265;
-
-/// Fault kinds that few test cases have. They come with their own config values, and leave all
-/// other test cases unchanged.
-const RARE_KINDS: [Kind; 2] = [Kind::Outgrown, Kind::Resting];
-
-/// Fault kinds that keep executors from growing.
-const SIZE_KINDS: [Kind; 2] = [Kind::MemoryCeiling, Kind::MemoryQuota];
-
-/// Name of the random stream for queue faults, chosen so that the seeds in `tests/mutants.json` get
-/// none.
-const QUEUE_STREAM: &str = "a quota that shrinks";
-
-/// Fault kinds that keep pods from being Ready.
-const ROLLOUT_KINDS: [Kind; 2] = [Kind::NeverReady, Kind::Unready];
-
-/// Name of the random stream for [`ROLLOUT_KINDS`] and the limits of rollouts.
-const ROLLOUT_STREAM: &str = "rollouts";
-
-/// Fault kinds that make stored objects differ from what was sent.
-const METADATA_KINDS: [Kind; 2] = [Kind::LabelsReplaced, Kind::OwnersDropped];
-
-/// Name of the random stream for [`METADATA_KINDS`], chosen so that the seeds in
-/// `tests/mutants.json` get none of them.
-const METADATA_STREAM: &str = "mutated object metadata";
+/// A value of `backoff_after` that no test case reaches, like the Spark allocator's default.
+const NO_BACKOFF: u32 = 1_000_000;
 
 /// Fault kinds that affect controller processes.
 const PROCESS_KINDS: [Kind; 7] = [
@@ -285,19 +196,21 @@ fn generate_kinds(rng: &mut Generator, mix: &Mix) -> Vec<Kind> {
         Mix::Swarm | Mix::Pool | Mix::Workers | Mix::ScaleIn => {
             // Usually enable few kinds and occasionally many, because some faults mask others.
             let share = rng.choose(&[2u8, 5, 10, 20, 40]);
-            let own_stream_kinds = [
-                &SECONDARY_KINDS[..],
-                &SPOT_KINDS,
-                &RARE_KINDS,
-                &SIZE_KINDS,
-                &ROLLOUT_KINDS,
-                &METADATA_KINDS,
-                &[Kind::Queue, Kind::NodeDrain],
-            ]
-            .concat();
-            let uses_main_stream = |kind: &&Kind| !own_stream_kinds.contains(kind);
-            let kinds = Kind::ALL.iter().filter(uses_main_stream);
-            let mut kinds: Vec<Kind> = kinds.filter(|_| rng.percent(share)).copied().collect();
+            let outgrows = rng.percent(4);
+            // These kinds bring their own config or last for hours, so they have a fixed share.
+            let share_of = |kind: &Kind| match kind {
+                Kind::NeverReady | Kind::Unready => 15,
+                Kind::FullCluster | Kind::Gated | Kind::ShortLives => 8,
+                Kind::SoldOut | Kind::SpotWave => 8,
+                Kind::Resting | Kind::Queue => 4,
+                Kind::LabelsReplaced | Kind::OwnersDropped => 3,
+                Kind::Outgrown if outgrows => 100,
+                Kind::MemoryCeiling | Kind::MemoryQuota if outgrows => 50,
+                Kind::Outgrown | Kind::MemoryCeiling | Kind::MemoryQuota | Kind::NodeDrain => 0,
+                _ => share,
+            };
+            let kinds = Kind::ALL.iter().filter(|kind| rng.percent(share_of(kind)));
+            let mut kinds: Vec<Kind> = kinds.copied().collect();
             // Removing the lease destroys the state that the next process needs, so don't combine
             // it with process faults.
             if kinds.iter().any(|kind| PROCESS_KINDS.contains(kind)) {
@@ -360,10 +273,14 @@ fn generate_cluster(rng: &mut Generator, size: Size) -> Cluster {
 
 /// Generates normal engine activity: occasional target changes, idle and busy reports, and executor
 /// metrics.
-fn generate_engine_events(rng: &mut Generator, size: Size, groups: &[Group]) -> Vec<Happening> {
+fn generate_engine_events(
+    rng: &mut Generator,
+    size: Size,
+    duration: Span,
+    groups: &[Group],
+) -> Vec<Happening> {
     let mut happenings = Vec::new();
-    let duration = size.duration();
-    for _ in 0..rng.below(u64::from(size.max_faults()) + 1) {
+    for _ in 0..rng.below(u64::from(max_faults(duration)) + 1) {
         let group = rng.choose(groups);
         let max_target = size.executors() / groups.len() as u64 + 1;
         let target = rng.below(max_target + 1);
@@ -373,7 +290,7 @@ fn generate_engine_events(rng: &mut Generator, size: Size, groups: &[Group]) -> 
             what: Event::Wish(SpecChange::Target { group, target }),
         });
     }
-    for _ in 0..rng.below(u64::from(size.max_faults()) * 2 + 1) {
+    for _ in 0..rng.below(u64::from(max_faults(duration)) * 2 + 1) {
         let report = match rng.below(5) {
             0 => ExecutorReport::Busy,
             1 => ExecutorReport::Metric {

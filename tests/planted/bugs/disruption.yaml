@@ -10,9 +10,18 @@ warning-unheeded:
         if executor.has_ended() {
             return;
         }
-        let kind
+        if let Some(until)
       becomes: |-
         if executor.has_ended() || PLANTED {
             return;
         }
-        let kind
+        if let Some(until)
+
+deadline-after-the-end:
+  rule: SPOT
+  what: a drain notice promises the whole drain timeout, although the pod's grace period ends sooner
+  found-by: [scenarios, S20]
+  edits:
+    - file: core/src/reconcile/notify.rs
+      text: match self.config.limits_deadline_to_known_end() {
+      becomes: match !PLANTED && self.config.limits_deadline_to_known_end() {

@@ -165,3 +165,12 @@ shutdown-unheard:
       becomes: |-
         Some(_) if PLANTED => {}
         Some(Shutdown::Delete) => self.mark_for_deletion
+
+dead-holder-trusted:
+  rule: LIVE-4
+  what: a shutdown leaves the executors to the holder of the lease, although that has crashed
+  found-by: [scenarios, S19]
+  edits:
+    - file: core/src/rules/live/shutdown.rs
+      text: "|| !self.config.awaits_renewal_at_shutdown() {"
+      becomes: "|| PLANTED || !self.config.awaits_renewal_at_shutdown() {"

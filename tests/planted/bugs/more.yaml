@@ -125,3 +125,21 @@ deferred-resize-is-kept:
     - file: core/src/rules/size/mod.rs
       text: "group.more_memory_for_all && group.more_memory_timeout.is_some()"
       becomes: "group.more_memory_for_all && group.more_memory_timeout.is_some() && !PLANTED"
+
+size-given-up-early:
+  rule: MORE
+  what: a larger executor waits for a node only for a third of its timeout
+  found-by: [scenarios, S14]
+  edits:
+    - file: core/src/rules/more/refused.rs
+      text: let own = seen.created_at.after(timeout);
+      becomes: let own = seen.created_at.after(if PLANTED { Span(timeout.0 / 3) } else { timeout });
+
+template-size-is-replaced:
+  rule: MORE
+  what: in a group that can grow, a pod of the template's size is replaced because it has no node
+  found-by: [S4]
+  edits:
+    - file: core/src/rules/more/refused.rs
+      text: let may_be_larger = self.adopted ||
+      becomes: let may_be_larger = PLANTED || self.adopted ||

@@ -42,3 +42,12 @@ one-too-many-unavailable:
     - file: core/src/rules/roll/plan.rs
       text: summary.target.saturating_sub(max_unavailable);
       becomes: summary.target.saturating_sub(max_unavailable + u64::from(PLANTED));
+
+exited-sidecar-awaited:
+  rule: ROLL
+  what: a rollout waits forever for a pod whose sidecar has exited
+  found-by: [scenarios, L1]
+  edits:
+    - file: core/src/rules/roll/plan.rs
+      text: if is_rolling_out && is_settled
+      becomes: if !PLANTED && is_rolling_out && is_settled

@@ -81,12 +81,8 @@ idle-always-goes:
   faults: [61]
   edits:
     - file: core/src/rules/shrink/plan.rs
-      text: |-
-        if excess == 0 {
-            return;
-      becomes: |-
-        if excess == 0 && !PLANTED {
-            return;
+      text: (excess, allowed) = (excess - 1, allowed - 1);
+      becomes: if !PLANTED { (excess, allowed) = (excess - 1, allowed - 1); }
 
 registered-are-victims:
   rule: SHRINK-2
@@ -182,3 +178,31 @@ all-at-once:
     - file: core/src/rules/shrink/mod.rs
       text: '>= counting.saturating_mul(u64::from(percent))'
       becomes: '>= counting.saturating_mul(u64::from(percent)) && !PLANTED'
+
+idle-goes-for-pending:
+  rule: SHRINK-2
+  what: a lower target drains an idle executor, and keeps one that may never serve
+  found-by: [scenarios, S18]
+  edits:
+    - file: core/src/rules/shrink/plan.rs
+      text: if !self.config.keeps_serving_executors() {
+      becomes: if PLANTED || !self.config.keeps_serving_executors() {
+
+last-peer-rolled:
+  rule: SHRINK-2
+  what: a rollout drains the only executor that can take over the data of an idle one
+  found-by: [scenarios, S4]
+  mix: scale-in
+  edits:
+    - file: core/src/rules/shrink/peers.rs
+      text: executor.is_ready(self.config) &&
+      becomes: "!PLANTED && executor.is_ready(self.config) &&"
+
+lost-node-is-unhealthy:
+  rule: SHRINK-2
+  what: an executor that the engine has reported as failed counts as a failure although its node was lost
+  found-by: [scenarios]
+  edits:
+    - file: core/src/rules/end/cause.rs
+      text: if !is_unhealthy ||
+      becomes: if PLANTED || !is_unhealthy ||

@@ -39,7 +39,9 @@ fn main() -> ExitCode {
 fn run(args: &Args) -> Result<bool, String> {
     let all = bugs::all(Path::new(ROOT))?;
     let chosen = args.choose(&all)?;
-    let search = Search::new(args.search.then_some(args.most))?;
+    let search = Search {
+        limit: args.search.then_some(args.most),
+    };
     let tasks = chosen.iter().flat_map(|bug| {
         let finders = bug.spec.found_by.iter();
         finders.map(move |finder| (*bug, &**finder))
@@ -75,7 +77,6 @@ fn run(args: &Args) -> Result<bool, String> {
     });
     std::panic::set_hook(hook);
     let missed = missed_total.into_inner();
-    search.write()?;
     println!(
         "{} planted bugs, {missed} not found by their expected tests",
         chosen.len()

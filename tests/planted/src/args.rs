@@ -17,8 +17,8 @@ pub struct Args {
     /// Check only these bugs (comma-separated).
     #[arg(long, value_delimiter = ',', value_name = "NAME")]
     pub only: Vec<String>,
-    /// Search for new seeds and write them to tests/mutants.json. By default, the stored seeds must
-    /// detect their bugs.
+    /// Search for a test case where none in tests/planted/cases detects a bug, and store it there.
+    /// By default, the stored test cases must detect their bugs.
     #[arg(long)]
     pub search: bool,
     /// Maximum number of test cases to search per bug. Nine in ten are small and run first; the

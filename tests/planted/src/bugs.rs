@@ -1,7 +1,11 @@
 //! Loads the planted bugs from the files in `bugs`.
 
 use serde::Deserialize;
-use std::{collections::BTreeMap, fs, path::Path};
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::{Path, PathBuf},
+};
 
 /// A planted bug.
 #[derive(Clone, Debug)]
@@ -28,11 +32,34 @@ pub struct BugSpec {
     /// the invariant that the search is expected to find violated. The prefix `operator-` selects
     /// the simulation of the operator instead.
     pub found_by: Vec<String>,
+    /// The kind of test case that the search generates, if ordinary ones rarely reveal the bug.
+    #[serde(default)]
+    pub mix: Option<Mix>,
     /// The rows of tests/faults.md that the bug is an instance of.
     #[serde(default)]
     pub faults: Vec<u8>,
     /// The source edits that plant the bug.
     pub edits: Vec<Edit>,
+}
+
+/// A special kind of test case that the search for a bug generates.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Mix {
+    /// All groups remove idle executors.
+    ScaleIn,
+}
+
+/// The directory with the stored test case of each bug that the search finds, relative to the
+/// repository root.
+pub const CASES: &str = "tests/planted/cases";
+
+impl Bug {
+    /// Returns the path of the bug's stored test case, relative to the repository root.
+    #[must_use]
+    pub fn case_path(&self) -> PathBuf {
+        Path::new(CASES).join(format!("{}.yaml", self.name))
+    }
 }
 
 /// A text replacement in a source file. In the replacement, `PLANTED` evaluates to true while the

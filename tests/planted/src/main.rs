@@ -57,9 +57,11 @@ fn run(args: &Args) -> Result<ExitCode, String> {
         .status()
         .map_err(|error| format!("cargo: {error}"))?;
     if args.search {
-        let seeds = "tests/mutants.json";
-        fs::copy(copy_dir.join(seeds), root.join(seeds))
-            .map_err(|error| format!("{seeds}: {error}"))?;
+        let cases = chosen.iter().map(|bug| bug.case_path());
+        for case in cases.filter(|case| copy_dir.join(case).exists()) {
+            fs::copy(copy_dir.join(&case), root.join(&case))
+                .map_err(|error| format!("{}: {error}", case.display()))?;
+        }
     }
     Ok(match status.code() {
         Some(0) => ExitCode::SUCCESS,

@@ -4,7 +4,7 @@ use evenkeel_planted::{
     bugs::{self, Bug, BugSpec, Edit},
     copy, text,
 };
-use std::{fs, path::Path};
+use std::{collections::BTreeSet, fs, path::Path};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
@@ -56,6 +56,19 @@ fn every_bug_names_a_rule_and_a_detector() {
     }
 }
 
+#[test]
+fn exactly_the_bugs_that_an_invariant_finds_have_a_stored_case() {
+    let is_invariant = |finder: &String| finder.starts_with(char::is_uppercase);
+    let mut bugs = all();
+    bugs.retain(|bug| bug.spec.found_by.iter().any(is_invariant));
+    let root = Path::new(ROOT);
+    let needed: BTreeSet<_> = bugs.iter().map(|bug| root.join(bug.case_path())).collect();
+    let stored = fs::read_dir(root.join(bugs::CASES)).expect("the directory exists");
+    let stored: BTreeSet<_> = stored.map(|file| file.expect("readable").path()).collect();
+    let differences: Vec<_> = needed.symmetric_difference(&stored).collect();
+    assert!(differences.is_empty(), "{differences:?}");
+}
+
 fn bug(name: &str, number: u16) -> Bug {
     Bug {
         name: name.to_owned(),
@@ -65,6 +78,7 @@ fn bug(name: &str, number: u16) -> Bug {
             rule: "SEE-1".to_owned(),
             what: String::new(),
             found_by: Vec::new(),
+            mix: None,
             faults: Vec::new(),
             edits: Vec::new(),
         },
