@@ -46,6 +46,9 @@ def create(master: str, settings: Settings) -> None:
     link = IMAGE_FILES / HOME.relative_to("/") / "jars"
     link.parent.mkdir(parents=True)
     link.symlink_to("/opt/spark/jars")
+    # If SPARK_HOME is below /tmp, the link's parent replaces the image's /tmp, which must stay writable.
+    (IMAGE_FILES / "tmp").mkdir(exist_ok=True)
+    (IMAGE_FILES / "tmp").chmod(0o1777)
 
     classes, archive, class_path = JAVA_HOME / "classes.txt", IMAGE_FILES / "opt/classes.jsa", ":".join(map(str, jars))
     arguments = ["--master", master, "--driver-java-options", f"{QUICK_JVM} -XX:DumpLoadedClassList={classes}", JOBS / "load_classes.py"]
