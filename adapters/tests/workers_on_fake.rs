@@ -4,6 +4,7 @@ use crate::on_fake::{at_target, healthy_cluster, no_engine, start};
 use evenkeel::{
     Event,
     core::output::{Cause, Notice},
+    fake::{Stopping, Webhook, World},
 };
 use std::{future::pending, sync::Arc, time::Duration};
 use tokio::time::sleep;
@@ -47,4 +48,35 @@ async fn simulated_worker_lives_as_long_as_its_container() {
     });
     sleep(Duration::from_millis(200)).await;
     assert!(workers.strong_count() <= 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn simulated_worker_ends_beside_a_sidecar_and_on_a_silent_node() {
+    let faults: [fn(&mut World); 2] = [
+        |world| drop(world.kill_container("demo-exec-1-1", 137, None)),
+        |world| {
+            let pod = world.pod("demo-exec-1-1").expect("the pod exists");
+            world.silence_node(&pod.spec.node_name.clone().expect("the pod is scheduled"));
+        },
+    ];
+    for fault in faults {
+        let cluster = healthy_cluster();
+        cluster.world(|world| world.set_webhook(Some(Webhook::with_sidecar("proxy"))));
+        cluster.world(|world| world.set_stopping(Stopping::Never));
+        let fleet = start(&cluster, no_engine(), &[("a", 1)]);
+        let worker = Arc::new(());
+        let workers = Arc::downgrade(&worker);
+        tokio::spawn(cluster.clone().play(move |executor| {
+            let alive = (executor.sequence == 1).then(|| worker.clone());
+            async move {
+                let _alive = alive;
+                pending().await
+            }
+        }));
+        at_target(&fleet).await;
+        assert_eq!(workers.strong_count(), 2);
+        cluster.world(fault);
+        sleep(Duration::from_millis(200)).await;
+        assert_eq!(workers.strong_count(), 1);
+    }
 }

@@ -307,6 +307,7 @@ impl OpenWatch {
             // The next timer is always in the future, so this loop never spins.
             match due.and_then(|at| shared.instant(at)) {
                 Some(at) => tokio::select! {
+                    biased;
                     () = sleep_until(at) => {}
                     () = changed => {}
                 },
