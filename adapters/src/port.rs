@@ -23,3 +23,7 @@ pub use evenkeel_port::{
     LogParams, LogText, Request, Unsupported,
     compat::{ListWish, LogWish},
 };
+
+// The simulation of engines uses this.
+#[doc(hidden)]
+pub use evenkeel_port::observer;

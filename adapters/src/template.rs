@@ -28,3 +28,7 @@ pub use evenkeel_port::template::{
     CLAIM_PATH, ClaimMount, ClaimPathError, FieldPath, PodContext, PodTemplate, ShortResources,
     ShortTemplate, Template, TemplateError, TemplateProblem, Templates, names, object, path,
 };
+
+// The simulation of engines uses this.
+#[doc(hidden)]
+pub use evenkeel_port::template::command::expand;

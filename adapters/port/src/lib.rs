@@ -5,6 +5,8 @@
 pub mod compat;
 #[doc(hidden)]
 pub mod lease_file;
+#[doc(hidden)]
+pub mod observer;
 pub mod template;
 #[doc(hidden)]
 pub mod util;
@@ -80,6 +82,12 @@ pub trait Cluster: Send + Sync + 'static {
     /// Returns the name under which a simulated driver holds the Lease, instead of its process id.
     #[doc(hidden)]
     fn driver_name(&self) -> Option<String> {
+        None
+    }
+
+    /// Returns an observer for a fleet that is about to start. Only a simulation has one.
+    #[doc(hidden)]
+    fn observer(&self) -> Option<std::sync::Arc<dyn observer::Observer>> {
         None
     }
 

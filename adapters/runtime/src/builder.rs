@@ -11,7 +11,10 @@ use super::{
     lease::{LeaseKeeper, identity::Identity, numbers::Numbers},
     pod_names::NumberedPods,
     published::Publisher,
-    record::flight::{Recorder, Sink},
+    record::{
+        flight::{Recorder, Sink},
+        tee::tee,
+    },
     reporting::{
         meter::Meter,
         pending_reasons::{self, PendingReasons},
@@ -32,6 +35,7 @@ use evenkeel_core::{
 };
 use evenkeel_port::{
     Cluster, Unsupported,
+    observer::Step,
     template::{Extras, Template, Templates, names::is_dns_label},
 };
 use futures::FutureExt;
@@ -455,7 +459,10 @@ impl FleetBuilder {
         self.check_support(&*cluster)
             .map_err(|error| io::Error::new(io::ErrorKind::Unsupported, error))?;
         let head = Head::new(config.clone(), fleet.clone());
-        let recorder = Recorder::begin(self.recorder, self.record_buffer_bytes, head)?;
+        let observer = cluster.observer();
+        let copy = observer.as_ref().and_then(|it| it.flight_sink());
+        let sink = tee(self.recorder, copy);
+        let recorder = Recorder::begin(sink, self.record_buffer_bytes, head)?;
         let controller = Controller::new(config.clone(), fleet.clone());
         let (inputs, inbox) = mpsc::unbounded_channel();
         let (status_tx, status) = Publisher::channel(controller.status().clone());
@@ -546,6 +553,7 @@ impl FleetBuilder {
             deferred_lease_operation: None,
             target_saver: TargetSaver::default(),
             recorder,
+            observer,
             emit_actions: self.effects,
             inputs,
             inbox,
@@ -561,6 +569,7 @@ impl FleetBuilder {
             meter: Meter::new(&fleet, self.metrics_namespace),
             pending_reasons,
         };
+        task.observe(Step::Started(&task.controller));
         span.in_scope(|| task.warn_about_config(config.errors(), &[]));
         // Apply the initial desired state before returning the handle, so that the first status
         // already lists the groups.

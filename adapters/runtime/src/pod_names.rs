@@ -249,6 +249,10 @@ impl Cluster for NumberedPods {
         self.cluster.driver_name()
     }
 
+    fn observer(&self) -> Option<Arc<dyn evenkeel_port::observer::Observer>> {
+        self.cluster.observer()
+    }
+
     fn runs_processes(&self) -> bool {
         self.cluster.runs_processes()
     }

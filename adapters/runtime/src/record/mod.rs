@@ -2,4 +2,5 @@
 
 pub(crate) mod buffer;
 pub(crate) mod flight;
+pub(crate) mod tee;
 pub(crate) mod truncate;

@@ -12,7 +12,12 @@ use evenkeel_core::{
     observed::{Input, Outcome, Refusal},
     output::Action,
 };
-use evenkeel_port::{Cluster, PRIVATE_TMPDIR_ENV_VAR, Request, template::Extras, util::lock};
+use evenkeel_port::{
+    Cluster, PRIVATE_TMPDIR_ENV_VAR, Request,
+    observer::{Observer, Step},
+    template::Extras,
+    util::lock,
+};
 use tokio::{
     sync::mpsc,
     time::{Instant, timeout_at},
@@ -105,12 +110,14 @@ impl Task {
         attempt: Attempt,
     ) {
         let (clock, cluster) = (self.clock.clone(), self.cluster.clone());
-        let inputs = self.inputs.clone();
+        let (inputs, observer) = (self.inputs.clone(), self.observer.clone());
         self.tasks.spawn(async move {
             let outcome = match request {
                 Err(refusal) => Outcome::Refused(refusal),
                 Ok(request) => {
-                    let response = send_before_deadline(&clock, &*cluster, &pending, request);
+                    let observer = observer.as_deref();
+                    let response =
+                        send_before_deadline(&clock, &*cluster, observer, &pending, request);
                     let response = timeout_at(pending.deadline, response);
                     let outcome = clock.run_unless_suspended(response).await;
                     outcome.unwrap_or(Outcome::Unclear(Failure::TimedOut.into()))
@@ -205,6 +212,7 @@ impl Task {
 async fn send_before_deadline(
     clock: &Clock,
     cluster: &dyn Cluster,
+    observer: Option<&dyn Observer>,
     pending: &PendingAction,
     mut request: Request,
 ) -> Outcome {
@@ -214,10 +222,14 @@ async fn send_before_deadline(
         request = pending.avoidance.apply(cluster, request).await;
         adjust_resize(cluster, &mut request).await;
     }
-    match clock.now() > not_after {
-        true => Outcome::Refused(Refusal::TooLate),
-        false => cluster.submit(request).await,
+    let now = clock.now();
+    if now > not_after {
+        return Outcome::Refused(Refusal::TooLate);
     }
+    if let Some(observer) = observer {
+        observer.observe(Step::Sending(now, pending.id));
+    }
+    cluster.submit(request).await
 }
 
 /// Bases a resize on the pod's actual container and memory request (SIZE). These can differ from

@@ -41,6 +41,7 @@ use evenkeel_core::{
 };
 use evenkeel_port::{
     Cluster, ListParams,
+    observer::{Observer, Step},
     template::{Template, spreads_over_zones},
     util::lock,
 };
@@ -86,6 +87,8 @@ pub(super) struct Task {
     pub deferred_lease_operation: Option<LeaseOperation>,
     pub target_saver: TargetSaver,
     pub recorder: Recorder,
+    /// Checks the fleet in a simulation.
+    pub observer: Option<Arc<dyn Observer>>,
     pub emit_actions: bool,
     pub inputs: mpsc::UnboundedSender<Message>,
     pub inbox: mpsc::UnboundedReceiver<Message>,
@@ -133,6 +136,13 @@ impl Task {
     /// Returns the current templates and config used to build requests.
     pub(super) fn requests(&self) -> Arc<RequestMaker> {
         lock(&self.handle.desired).requests.clone()
+    }
+
+    /// Shows a step to the simulation, if the fleet runs in one.
+    pub(super) fn observe(&self, step: Step<'_>) {
+        if let Some(observer) = &self.observer {
+            observer.observe(step);
+        }
     }
 
     /// Runs the fleet until the controller has finished.
@@ -302,6 +312,7 @@ impl Task {
                 }
             }
             Message::Dropped(mode) => {
+                self.observe(Step::Dropped(mode));
                 let mut desired = lock(&self.handle.desired);
                 if desired.shutdown.is_none() {
                     let change = DesiredChange {
@@ -318,6 +329,7 @@ impl Task {
                 self.warn_about_config(errors(&config), &errors(current.group(&group)));
                 let groups = BTreeMap::from([(group, *config)]);
                 self.controller.configure(&groups);
+                self.observe(Step::Configured(&self.controller));
                 self.recorder.record_group_configs(&groups);
             }
             Message::Config(config) => self.reconfigure(*config),
@@ -357,6 +369,7 @@ impl Task {
             .set_short_life(config.failing.short_life);
         self.recorder.record_config(&config);
         self.controller.reconfigure(config);
+        self.observe(Step::Configured(&self.controller));
     }
 
     /// Passes an input to the controller and executes its outputs. Returns `true` if the controller
@@ -391,6 +404,7 @@ impl Task {
         let recorded_input = self.recorder.is_enabled().then(|| input.clone());
         let is_running = |controller: &Controller| controller.desired().shutdown.is_none();
         let may_idle_out = !matches!(input, Input::Desired(_)) && is_running(&self.controller);
+        self.observe(Step::Input(&self.controller, at, &input));
         self.controller.observe(at, input);
         self.clean_up_pool_pods_at_shutdown();
         let details_changed = self.store_details();
@@ -400,6 +414,7 @@ impl Task {
             self.emit_diagnostics(costs::idle_shutdown(&self.controller.config().costs));
         }
         let outputs: Vec<Output> = std::iter::from_fn(|| self.controller.poll()).collect();
+        self.observe(Step::Outputs(&self.controller, at, &outputs));
         if let Some(input) = recorded_input {
             self.record(at, &input, &outputs);
         }
