@@ -84,6 +84,7 @@ fn dependencies_point_inwards() {
         ("driver", format!("{front_ends} http")),
         ("operator", format!("{front_ends} http driver")),
         ("import sim", "evenkeel".to_owned()),
+        ("testing", "evenkeel sim".to_owned()),
         ("cli", "evenkeel import".to_owned()),
     ];
     let metadata = metadata();

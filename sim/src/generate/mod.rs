@@ -4,7 +4,10 @@
 mod config;
 mod faults;
 mod pool;
+mod schedule;
 mod workers;
+
+pub use schedule::fault_schedule;
 
 use crate::{
     engine::EngineBehavior,

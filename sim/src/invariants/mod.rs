@@ -189,6 +189,11 @@ impl Checker {
         }
     }
 
+    /// Replaces the config that the invariants assume.
+    pub fn set_config(&mut self, config: Arc<Config>) {
+        self.ground_truth.config = config;
+    }
+
     /// Records that claims were deleted by a fault.
     pub fn mark_claims_lost(&mut self) {
         self.ground_truth.claims_lost = true;
@@ -307,7 +312,9 @@ impl Checker {
     }
 }
 
-fn all_invariants() -> Vec<Box<dyn Invariant>> {
+/// Returns all invariants.
+#[must_use]
+pub fn all_invariants() -> Vec<Box<dyn Invariant>> {
     vec![
         Box::<executor_limit::ExecutorLimit>::default(),
         Box::<no_leaked_pods::NoLeakedPods>::default(),

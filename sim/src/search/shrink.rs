@@ -39,6 +39,29 @@ pub fn shrink(
     }
 }
 
+/// Tries to remove consecutive chunks of `items`, halving the chunk size down to single items, and
+/// returns the rest. `still_fails` returns whether a shorter list is kept, or `None` to stop.
+pub fn drop_chunks<T: Clone>(
+    mut items: Vec<T>,
+    mut still_fails: impl FnMut(&[T]) -> Option<bool>,
+) -> Vec<T> {
+    let mut size = items.len();
+    while size > 0 {
+        let mut start = 0;
+        while start < items.len() {
+            let mut fewer = items.clone();
+            fewer.drain(start..(start + size).min(items.len()));
+            match still_fails(&fewer) {
+                Some(true) => items = fewer,
+                Some(false) => start += size,
+                None => return items,
+            }
+        }
+        size /= 2;
+    }
+    items
+}
+
 /// A function that simplifies one aspect of a test case.
 type Simplify = Box<dyn Fn(&mut TestCase)>;
 
@@ -76,24 +99,15 @@ impl Shrinker {
         }
     }
 
-    /// Tries to remove consecutive chunks of events, halving the chunk size down to single events.
     fn drop_events(&mut self, should_stop: &mut impl FnMut() -> bool) {
-        let mut size = self.case.happenings.len();
-        while size > 0 {
-            let mut start = 0;
-            while start < self.case.happenings.len() {
-                if should_stop() || self.runs_remaining == 0 {
-                    return;
-                }
-                let mut fewer = self.case.clone();
-                let end = (start + size).min(fewer.happenings.len());
-                fewer.happenings.drain(start..end);
-                if !self.try_case(fewer) {
-                    start += size;
-                }
+        drop_chunks(self.case.happenings.clone(), |happenings| {
+            if should_stop() || self.runs_remaining == 0 {
+                return None;
             }
-            size /= 2;
-        }
+            let mut fewer = self.case.clone();
+            fewer.happenings = happenings.to_vec();
+            Some(self.try_case(fewer))
+        });
     }
 
     fn simplify(&mut self, should_stop: &mut impl FnMut() -> bool) {

@@ -1,0 +1,330 @@
+//! One driver's connection to the simulated cluster.
+//!
+//! Unlike a `FakeCluster`, it takes the time from the run and not from its caller's runtime, and a
+//! request that was sent arrives even if its sender has timed out or crashed.
+
+use crate::{
+    checks::Sent,
+    state::{State, lock},
+};
+use async_trait::async_trait;
+use evenkeel::{
+    Cluster, Span,
+    api::{
+        answer::{self, Write},
+        view::resized,
+        waits::{self, PendingReason},
+    },
+    core::{
+        Name, Revision, Uid,
+        input::{self, Failure},
+        observed::{Error, Listing, Outcome, WatchEnd, WatchEvent},
+    },
+    fake::{self, Kind, Patch, WatchId, World},
+    port::{
+        Lease, LeaseError, LeaseRequest, ListParams, Request,
+        observer::{Observer, Step},
+    },
+};
+use evenkeel_sim::test_case::Verb;
+use futures::stream::{self, BoxStream, StreamExt as _};
+use std::{
+    collections::BTreeMap,
+    future::pending,
+    io,
+    sync::{Arc, Mutex, MutexGuard},
+    time::Duration,
+};
+use tokio::{
+    sync::oneshot,
+    time::{sleep, timeout},
+};
+
+#[derive(Clone)]
+pub(crate) struct Connection {
+    pub state: Arc<Mutex<State>>,
+    pub fleet: Name,
+    pub driver: u32,
+}
+
+/// The type of a request, for the generator and for the fake cluster.
+struct Target(Verb, Kind, fake::Verb);
+
+impl Connection {
+    /// Returns the state at the current time.
+    fn state(&self) -> MutexGuard<'_, State> {
+        let mut state = lock(&self.state);
+        if let Some(now) = state.clock.and_then(|clock| clock()) {
+            state.advance(now);
+        }
+        state
+    }
+
+    /// Returns the state, unless this driver has crashed and only awaits the end of its step.
+    fn state_if_alive(&self) -> Option<MutexGuard<'_, State>> {
+        Some(self.state()).filter(|state| state.driver == Some(self.driver))
+    }
+
+    /// Sends a request, which `handle` executes when it arrives. Its second argument is whether the
+    /// sender has stopped waiting.
+    async fn request<R: Send + 'static>(
+        &self,
+        Target(verb, kind, api_verb): Target,
+        describe: impl Fn() -> String,
+        handle: impl FnOnce(&mut State, bool) -> R + Send + 'static,
+    ) -> R {
+        let (reply_tx, reply_rx) = oneshot::channel();
+        let round_trip = self.state_if_alive().map(|mut state| {
+            let effect = state.intercept(verb, describe);
+            let (there, back) = state.world.latency();
+            let there = Span(there.0 + effect.delay.0);
+            let arrival = state.now().after(there);
+            state.set_timer(arrival, move |state| {
+                match effect.error {
+                    Some(fake::Fault::NotSent) => return,
+                    Some(error) if state.is_api_reachable() => {
+                        state.world.fail_next(kind, api_verb, error);
+                    }
+                    _ => {}
+                }
+                let response = handle(state, reply_tx.is_closed());
+                drop(reply_tx.send(response));
+            });
+            Span(there.0 + back.0)
+        });
+        if let Some(round_trip) = round_trip {
+            sleep(round_trip.into()).await;
+            if self.state_if_alive().is_some()
+                && let Ok(response) = reply_rx.await
+            {
+                return response;
+            }
+        }
+        pending().await
+    }
+}
+
+#[async_trait]
+impl Cluster for Connection {
+    fn fleet(&self) -> &str {
+        &self.fleet
+    }
+
+    fn place(&self) -> Option<String> {
+        Some("a simulated cluster".to_owned())
+    }
+
+    fn wall_clock(&self) -> jiff::Timestamp {
+        World::wall(self.state().now())
+    }
+
+    fn driver_name(&self) -> Option<String> {
+        Some(self.state().checks.holder())
+    }
+
+    fn observer(&self) -> Option<Arc<dyn Observer>> {
+        let controller = self.state().checks.next_controller();
+        Some(Arc::new(ControllerObserver(self.clone(), controller)))
+    }
+
+    async fn list_pods(&self, options: ListParams, limit: Duration) -> Result<Listing, Error> {
+        let target = Target(Verb::List, Kind::Pods, fake::Verb::List);
+        let describe = || "a list of the pods".to_owned();
+        let list = self.request(target, describe, move |state, _| {
+            state.world.list_pods(&state.fleet, options)
+        });
+        let listed = timeout(limit, list).await;
+        Ok(listed.unwrap_or(Err(Failure::TimedOut))?)
+    }
+
+    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+        let target = Target(Verb::Watch, Kind::Pods, fake::Verb::Watch);
+        let describe = || "a watch request".to_owned();
+        let open = self.request(target, describe, move |state, _| {
+            state.world.open_pod_watch(&state.fleet, from)
+        });
+        let watch = Watch(self.clone(), open.await?);
+        Ok(stream::unfold(Some(watch), |watch| async { Some(watch?.next().await) }).boxed())
+    }
+
+    async fn submit(&self, request: Request) -> Outcome {
+        let (target, what, name) = classify(&request);
+        let describe = move || format!("the request to {what} {name}");
+        let sent = self.state().checks.take_sent();
+        self.request(target, describe, move |state, is_late| {
+            apply_write(state, &request, sent, is_late)
+        })
+        .await
+    }
+
+    async fn resize_of(&self, pod: &str, limit: u64) -> Option<(Name, u64)> {
+        resized(self.state().world.pod(pod)?, limit)
+    }
+
+    async fn annotate(
+        &self,
+        pod: &str,
+        uid: &Uid,
+        annotations: &[(&'static str, Option<&'static str>)],
+    ) -> input::Outcome {
+        let Some(mut state) = self.state_if_alive().filter(|it| it.is_api_reachable()) else {
+            return Outcome::Unclear(Failure::Unreachable.into()).into();
+        };
+        let owned =
+            |(key, value): &(&str, Option<&str>)| ((*key).to_owned(), value.map(str::to_owned));
+        let patch = Patch {
+            uid: Some(uid.clone()),
+            annotations: annotations.iter().map(owned).collect(),
+            ..Patch::default()
+        };
+        let patched = state.world.api(&self.fleet).patch(pod, &patch);
+        state.publish_changes();
+        match patched {
+            Ok(_) => input::Outcome::Done {
+                revision: Revision::new(state.world.revision()),
+                uid: Some(uid.clone()),
+            },
+            Err(refused) => answer::outcome(Write::Patch, &refused).into(),
+        }
+    }
+
+    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
+        waits::of_status(self.state().world.pod(pod)?)
+    }
+
+    async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
+        let (verb, what) = match request {
+            LeaseRequest::Get => (fake::Verb::Get, "read"),
+            LeaseRequest::Create(_) => (fake::Verb::Create, "create"),
+            LeaseRequest::Replace { .. } => (fake::Verb::Update, "update"),
+            LeaseRequest::Delete { .. } => (fake::Verb::Delete, "delete"),
+        };
+        let target = Target(Verb::Lease, Kind::Leases, verb);
+        let describe = || format!("the request to {what} the Lease");
+        self.request(target, describe, move |state, _| {
+            state.world.lease(&state.fleet, &request)
+        })
+        .await
+    }
+
+    fn calls(&self) -> BTreeMap<&'static str, u64> {
+        self.state().world.calls(&self.fleet)
+    }
+
+    async fn list(&self, options: ListParams) -> Result<input::Listing, Failure> {
+        Ok(self.list_pods(options, Duration::MAX).await?.into())
+    }
+
+    async fn watch(
+        &self,
+        from: Revision,
+    ) -> Result<BoxStream<'static, input::WatchEvent>, input::WatchEnd> {
+        Ok(self.watch_pods(from).await?.map(Into::into).boxed())
+    }
+
+    async fn execute(&self, request: Request) -> input::Outcome {
+        self.submit(request).await.into()
+    }
+}
+
+/// Returns a write's type, what it does, and the name of its object.
+fn classify(request: &Request) -> (Target, &'static str, Name) {
+    use fake::Verb::{Create, Delete, Patch};
+    let (verb, kind, api_verb, what, name) = match request {
+        Request::Create { name, .. } => (Verb::Create, Kind::Pods, Create, "create pod", name),
+        Request::Delete { name, .. } => (Verb::Delete, Kind::Pods, Delete, "delete pod", name),
+        Request::MarkFinished { name, .. } => (Verb::Patch, Kind::Pods, Patch, "label pod", name),
+        Request::Resize { name, .. } => (Verb::Patch, Kind::PodResize, Patch, "resize pod", name),
+        Request::CreateClaim { name, .. } => {
+            (Verb::Claim, Kind::Claims, Create, "create claim", name)
+        }
+        Request::DeleteClaim { name } => (Verb::Claim, Kind::Claims, Delete, "delete claim", name),
+    };
+    (Target(verb, kind, api_verb), what, name.clone())
+}
+
+fn apply_write(state: &mut State, request: &Request, sent: Option<Sent>, is_late: bool) -> Outcome {
+    let mut manifest = serde_json::Value::Null;
+    if let Request::Create { manifest: text, .. } | Request::CreateClaim { manifest: text, .. } =
+        request
+    {
+        manifest = serde_json::from_str(text).unwrap_or_default();
+    }
+    // The owner is outside the simulation. Without this, the garbage collector would delete the object.
+    let owners = manifest["metadata"]["ownerReferences"].as_array();
+    for owner in owners.into_iter().flatten() {
+        state
+            .world
+            .add_owner(owner["uid"].as_str().unwrap_or_default());
+    }
+    let before = state.world.revision();
+    let outcome = state.world.submit(&state.fleet, request);
+    // An error may hide that the write took effect.
+    let is_applied = state.world.revision() != before;
+    if let Request::Create { name, .. } = request
+        && let Some(pod) = state.world.pod(name).filter(|_| is_applied)
+    {
+        state.manifests.insert(pod.metadata.uid.clone(), manifest);
+    }
+    if let Some(sent) = sent.filter(|_| is_applied) {
+        state.check_write(&sent, request, is_late);
+    }
+    outcome
+}
+
+/// An open watch. Dropping it closes the watch.
+struct Watch(Connection, WatchId);
+
+impl Watch {
+    /// Returns the next event, and the watch unless it has ended.
+    async fn next(self) -> (WatchEvent, Option<Self>) {
+        let (connection, id) = (&self.0, self.1);
+        let changes = connection.state().watches.clone();
+        loop {
+            let changed = changes.notified();
+            let event = connection
+                .state_if_alive()
+                .and_then(|mut state| state.world.next_watch_event(&connection.fleet, id));
+            match event {
+                Some(event @ WatchEvent::Ended(_)) => return (event, None),
+                Some(event) => return (event, Some(self)),
+                None => changed.await,
+            }
+        }
+    }
+}
+
+impl Drop for Watch {
+    fn drop(&mut self) {
+        lock(&self.0.state).world.watch_close(self.1);
+    }
+}
+
+/// Passes the steps of the controller with this number to the checks.
+struct ControllerObserver(Connection, u32);
+
+impl Observer for ControllerObserver {
+    fn observe(&self, step: Step<'_>) {
+        if let Some(mut state) = self.0.state_if_alive() {
+            state.check_step(self.1, step);
+        }
+    }
+
+    fn flight_sink(&self) -> Option<Box<dyn io::Write + Send>> {
+        let buffer = Arc::<Mutex<Vec<u8>>>::default();
+        self.0.state().log.flights.as_mut()?.push(buffer.clone());
+        Some(Box::new(FlightSink(buffer)))
+    }
+}
+
+struct FlightSink(Arc<Mutex<Vec<u8>>>);
+
+impl io::Write for FlightSink {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        lock(&self.0).write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}

@@ -1,0 +1,199 @@
+//! The report of a failed check.
+
+use crate::{
+    replay::{Token, test_name},
+    run::Plan,
+    state::{Log, lock},
+    trace::seconds,
+};
+use evenkeel::Time;
+use std::{
+    env,
+    error::Error,
+    fmt, fs, io,
+    path::{Path, PathBuf},
+};
+
+/// The number of events before the failure that a report shows.
+const LAST_EVENTS: usize = 6;
+
+const REMEDIES: &str = "\
+The usual causes and their remedies:
+  - `tokio::select!` picks a random branch. Add `biased;`, or build with
+    RUSTFLAGS=\"--cfg tokio_unstable\", which also fixes the order in which `watch` receivers wake.
+  - `HashMap` and `HashSet` iterate in a random order. Use `BTreeMap`, or a fixed hasher.
+  - The code reads the real time. Use `tokio::time::Instant`.
+  - The code draws random numbers or ids. Derive them from `evenkeel_testing::seed`.
+  - The code uses threads, `spawn_blocking` or real I/O. Replace them in the test.
+  - Runs share a `static` or a captured variable. Use `evenkeel_testing::shared`.
+To test without exact replays, call `Simulation::allow_nondeterminism`.";
+
+/// What has ended a run.
+pub(crate) struct Problem {
+    pub at: Time,
+    /// Identifies the problem while faults are removed.
+    pub key: String,
+    pub message: String,
+}
+
+/// A seed that fails or does not repeat. `Display` and `Debug` give the full report, whose wording
+/// may change.
+pub struct Failure(Box<Report>);
+
+struct Report {
+    token: Token,
+    command: String,
+    problem: Option<Problem>,
+    /// The number of faults before shrinking.
+    drawn: usize,
+    faults: Vec<String>,
+    last_events: Vec<String>,
+    difference: Option<[String; 2]>,
+    flight_records: io::Result<Vec<PathBuf>>,
+}
+
+impl Failure {
+    /// Returns the seed.
+    #[must_use]
+    pub fn seed(&self) -> u64 {
+        self.0.token.seed
+    }
+
+    /// Returns what went wrong, such as the driver's error or the message of a panic.
+    #[must_use]
+    pub fn message(&self) -> &str {
+        let problem = self.0.problem.as_ref();
+        problem.map_or("two runs of the seed differ", |problem| &problem.message)
+    }
+
+    /// Describes each of the fewest faults that still cause the failure.
+    #[must_use]
+    pub fn faults(&self) -> &[String] {
+        &self.0.faults
+    }
+
+    /// Returns the value of the environment variable `EVENKEEL_REPLAY` that replays the failure. It is
+    /// valid for the same test and the same version of Evenkeel.
+    #[must_use]
+    pub fn replay_token(&self) -> String {
+        self.0.token.to_string()
+    }
+
+    /// Returns the files that `evenkeel report` draws: one for each time that the fleet was started.
+    #[must_use]
+    pub fn flight_records(&self) -> &[PathBuf] {
+        self.0.flight_records.as_deref().unwrap_or_default()
+    }
+
+    pub(crate) fn new(
+        plan: &Plan,
+        drawn: usize,
+        log: Log,
+        difference: Option<[String; 2]>,
+    ) -> Self {
+        let token = Token {
+            seed: plan.seed,
+            period: plan.period,
+            faults: plan.faults.iter().map(|(index, _)| *index).collect(),
+        };
+        let events = Vec::from_iter(log.entries.iter().filter(|entry| !entry.is_input()));
+        let last_events = &events[events.len().saturating_sub(LAST_EVENTS)..];
+        Self(Box::new(Report {
+            command: token.command(),
+            flight_records: write_flight_records(&log, plan.seed),
+            token,
+            drawn,
+            faults: log.faults.iter().map(|(_, it)| it.to_string()).collect(),
+            last_events: last_events.iter().map(ToString::to_string).collect(),
+            problem: log.problem,
+            difference,
+        }))
+    }
+}
+
+impl Report {
+    fn write_problem(&self, problem: &Problem, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (seed, at) = (self.token.seed, seconds(problem.at.0));
+        writeln!(f, "seed {seed} fails at {at}: {}\n", problem.message)?;
+        match self.faults.len() {
+            0 => writeln!(f, "It fails without any fault.")?,
+            count => writeln!(f, "These faults suffice ({count} of {}):", self.drawn)?,
+        }
+        self.faults.iter().try_for_each(|it| writeln!(f, "{it}"))?;
+        writeln!(f, "\nThe last events:")?;
+        (self.last_events.iter()).try_for_each(|it| writeln!(f, "{it}"))?;
+        writeln!(f, "\nReplay it, and print all events:\n  {}", self.command)?;
+        match &self.flight_records {
+            Ok(paths) if paths.is_empty() => Ok(()),
+            Ok(paths) => {
+                writeln!(f, "Draw the timeline of each driver:")?;
+                let mut paths = paths.iter();
+                paths.try_for_each(|it| writeln!(f, "  evenkeel report {}", shell_word(it)))
+            }
+            Err(error) => writeln!(f, "The flight record cannot be written: {error}"),
+        }
+    }
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let report = &self.0;
+        if let Some(problem) = &report.problem {
+            report.write_problem(problem, f)?;
+        }
+        let Some([first, second]) = &report.difference else {
+            return Ok(());
+        };
+        if report.problem.is_some() {
+            write!(f, "\nThe replay may not fail, because ")?;
+        }
+        let seed = self.seed();
+        writeln!(
+            f,
+            "seed {seed} is not deterministic. Two runs first differ here:"
+        )?;
+        writeln!(f, "  run 1: {}\n  run 2: {}", first.trim(), second.trim())?;
+        writeln!(f, "\n{REMEDIES}")
+    }
+}
+
+impl fmt::Debug for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+impl Error for Failure {}
+
+fn write_flight_records(log: &Log, seed: u64) -> io::Result<Vec<PathBuf>> {
+    let test = test_name().unwrap_or_else(|| "main".to_owned());
+    let test = test.replace(|it: char| !it.is_alphanumeric() && it != '_', "-");
+    let directory = output_directory().join(test);
+    let mut paths = Vec::new();
+    for (record, driver) in log.flights.iter().flatten().zip(1..) {
+        let path = directory.join(format!("seed-{seed}-driver-{driver}.jsonl"));
+        let written =
+            fs::create_dir_all(&directory).and_then(|()| fs::write(&path, &*lock(record)));
+        written.map_err(|it| io::Error::new(it.kind(), format!("{}: {it}", path.display())))?;
+        paths.push(path);
+    }
+    Ok(paths)
+}
+
+/// Returns a directory inside Cargo's target directory, or else inside the temporary directory.
+fn output_directory() -> PathBuf {
+    let program = env::current_exe().unwrap_or_default();
+    let mut directories = program.ancestors();
+    let target = directories.find(|directory| directory.join("CACHEDIR.TAG").exists());
+    let base = target.map_or_else(env::temp_dir, Path::to_path_buf);
+    base.join("evenkeel-testing")
+}
+
+fn shell_word(path: &Path) -> String {
+    let text = path.display().to_string();
+    let is_plain = |it: char| it.is_alphanumeric() || "/\\:._-".contains(it);
+    match text.chars().all(is_plain) {
+        true => text,
+        false => format!("'{}'", text.replace('\'', r"'\''")),
+    }
+}

@@ -1,0 +1,39 @@
+//! Runs the simulated processes, each on its own tokio runtime.
+
+pub(crate) mod lockstep;
+#[cfg(feature = "turmoil")]
+pub(crate) mod turmoil;
+
+use evenkeel::{Span, Time};
+use futures::future::LocalBoxFuture;
+
+/// The driver's host name. A worker's is its pod's IP address.
+pub(crate) const DRIVER: &str = "driver";
+
+/// The main task of a process.
+pub(crate) type Program = LocalBoxFuture<'static, ()>;
+
+/// A set of hosts, each of which runs at most one process.
+pub(crate) trait Hosts {
+    /// Starts a process at `now`, or as soon as possible afterward.
+    fn start(&mut self, host: &str, now: Time, program: Program);
+
+    /// Drops all tasks of the host's process.
+    fn kill(&mut self, host: &str);
+
+    /// Keeps the host's process from running for `duration`, while its clock advances.
+    fn pause(&mut self, host: &str, duration: Span);
+
+    /// Returns the time of the next step, or `None` if there is nothing to run.
+    fn next_step(&self) -> Option<Time>;
+
+    /// Runs the next step. Returns its host, unless the step runs several.
+    fn step(&mut self) -> Option<&str>;
+
+    /// Returns a function that tells a running process the current time, if time passes within a step.
+    fn clock(&self) -> Option<Clock> {
+        None
+    }
+}
+
+pub(crate) type Clock = fn() -> Option<Time>;

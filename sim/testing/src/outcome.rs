@@ -1,0 +1,55 @@
+//! The values that a driver or a worker may return.
+
+use std::fmt::Display;
+
+/// What a driver or a worker returns, like the result of `main`: `()`, an exit code, or a `Result`
+/// of either. An error has the exit code 1.
+///
+/// A driver must succeed. A worker may fail, which Evenkeel then reports as the cause of its loss.
+pub trait Outcome: sealed::Sealed {}
+
+impl<T: sealed::Sealed> Outcome for T {}
+
+/// How a process has ended.
+#[derive(Debug)]
+pub struct Exit {
+    pub code: i32,
+    pub error: Option<String>,
+}
+
+mod sealed {
+    pub trait Sealed {
+        fn into_exit(self) -> super::Exit;
+    }
+}
+
+impl sealed::Sealed for () {
+    fn into_exit(self) -> Exit {
+        0.into_exit()
+    }
+}
+
+impl sealed::Sealed for i32 {
+    fn into_exit(self) -> Exit {
+        Exit {
+            code: self,
+            error: None,
+        }
+    }
+}
+
+impl<T: Outcome, E: Display> sealed::Sealed for Result<T, E> {
+    fn into_exit(self) -> Exit {
+        match self {
+            Ok(value) => value.into_exit(),
+            Err(error) => Exit {
+                code: 1,
+                error: Some(format!("{error:#}")),
+            },
+        }
+    }
+}
+
+pub(crate) fn exit_of(outcome: impl Outcome) -> Exit {
+    outcome.into_exit()
+}

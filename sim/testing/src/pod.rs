@@ -1,0 +1,140 @@
+//! What a worker knows about its pod.
+
+use evenkeel::{
+    ExecutorId,
+    api::{self, labels, view::main_container},
+};
+use serde_json::Value;
+use std::{
+    collections::BTreeMap,
+    fmt,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+};
+use tokio::sync::Notify;
+
+/// The pod in which a simulated worker runs. Clones refer to the same pod.
+#[derive(Clone)]
+pub struct Pod(Arc<Inner>);
+
+struct Inner {
+    id: ExecutorId,
+    name: String,
+    group: String,
+    env: BTreeMap<String, String>,
+    is_terminating: AtomicBool,
+    /// Unlike a `watch` channel, this wakes its waiters in a fixed order.
+    sigterm: Notify,
+}
+
+impl Pod {
+    /// Returns the executor's id.
+    #[must_use]
+    pub fn id(&self) -> ExecutorId {
+        self.0.id
+    }
+
+    /// Returns the pod's name.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.0.name
+    }
+
+    /// Returns the executor's group.
+    #[must_use]
+    pub fn group(&self) -> &str {
+        &self.0.group
+    }
+
+    /// Returns an environment variable of the main container: one of the template's, or one that
+    /// Evenkeel adds, such as `EVENKEEL_URL`. Variables from Secrets and ConfigMaps are not set.
+    #[must_use]
+    pub fn env(&self, name: &str) -> Option<&str> {
+        self.0.env.get(name).map(String::as_str)
+    }
+
+    /// Waits for SIGTERM, which arrives when the pod is deleted or evicted. A worker that is still
+    /// running at the end of the pod's grace period is killed. Cancellation-safe.
+    pub async fn terminated(&self) {
+        let sigterm = self.0.sigterm.notified();
+        if !self.is_terminating() {
+            sigterm.await;
+        }
+    }
+
+    /// Returns whether the worker has received SIGTERM.
+    #[must_use]
+    pub fn is_terminating(&self) -> bool {
+        self.0.is_terminating.load(Ordering::Relaxed)
+    }
+
+    /// Returns `None` if the pod is not an executor's.
+    pub(crate) fn new(pod: &api::pod::Pod, manifest: &Value) -> Option<Self> {
+        let pod_labels = &pod.metadata.labels;
+        Some(Self(Arc::new(Inner {
+            id: pod_labels.get(labels::EXECUTOR)?.parse().ok()?,
+            name: pod.metadata.name.clone(),
+            group: pod_labels.get(labels::GROUP)?.clone(),
+            env: environment(pod, manifest),
+            is_terminating: AtomicBool::new(false),
+            sigterm: Notify::new(),
+        })))
+    }
+
+    pub(crate) fn send_sigterm(&self) {
+        self.0.is_terminating.store(true, Ordering::Relaxed);
+        self.0.sigterm.notify_waiters();
+    }
+}
+
+impl fmt::Debug for Pod {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Pod")
+            .field("name", &self.0.name)
+            .finish_non_exhaustive()
+    }
+}
+
+/// Returns the main container's variables, as a kubelet resolves them.
+fn environment(pod: &api::pod::Pod, manifest: &Value) -> BTreeMap<String, String> {
+    let containers = manifest["spec"]["containers"].as_array();
+    let main = (containers.into_iter().flatten())
+        .find(|container| container["name"].as_str() == main_container(pod));
+    let variables = main.and_then(|main| main["env"].as_array());
+    let mut env = BTreeMap::<String, String>::new();
+    for variable in variables.into_iter().flatten() {
+        let value = match variable.get("valueFrom") {
+            Some(source) => field(pod, &source["fieldRef"]["fieldPath"]),
+            None => {
+                let text = variable["value"].as_str().unwrap_or_default();
+                let lookup = |name: &str| env.get(name).map(String::as_bytes);
+                String::from_utf8(evenkeel::template::expand(text, lookup)).ok()
+            }
+        };
+        env.extend(variable["name"].as_str().map(str::to_owned).zip(value));
+    }
+    env
+}
+
+/// Returns a field of the downward API.
+fn field(pod: &api::pod::Pod, path: &Value) -> Option<String> {
+    let (path, metadata) = (path.as_str()?, &pod.metadata);
+    let key = |prefix: &str| path.strip_prefix(prefix)?.strip_suffix("']");
+    if let Some(label) = key("metadata.labels['") {
+        return Some(metadata.labels.get(label).cloned().unwrap_or_default());
+    }
+    if let Some(annotation) = key("metadata.annotations['") {
+        let value = metadata.annotations.get(annotation);
+        return Some(value.cloned().unwrap_or_default());
+    }
+    match path {
+        "metadata.name" => Some(metadata.name.clone()),
+        "metadata.namespace" => Some(metadata.namespace.clone()),
+        "metadata.uid" => Some(metadata.uid.clone()),
+        "spec.nodeName" => pod.spec.node_name.clone(),
+        "status.podIP" => pod.status.pod_ip.clone(),
+        _ => None,
+    }
+}

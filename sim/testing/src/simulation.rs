@@ -1,0 +1,319 @@
+//! The builder that describes a simulated test and runs it.
+
+use crate::{
+    Failure, Fault, Outcome, Pod, Summary,
+    fault::Scripted,
+    hosts::{Hosts, lockstep::Lockstep},
+    outcome::{Exit, exit_of},
+    search::search,
+};
+use evenkeel::{Cluster, Span, Time, core::Name, fake::World};
+use futures::future::LocalBoxFuture;
+use std::{fmt, sync::Arc, thread, time::Duration};
+
+/// The `main` function of a process.
+type Main<T> = Arc<dyn Fn(T) -> LocalBoxFuture<'static, Exit> + Send + Sync>;
+
+/// A test of an engine on a simulated cluster. The [crate's documentation](crate) has an example.
+///
+/// A run passes if the driver returns successfully within the [time limit](Self::time_limit), and:
+///
+/// - no task of the driver or of a worker has panicked;
+/// - the driver has [registered](Self::registration_limit) each running executor, and has
+///   [confirmed](Self::drain_limit) each drain;
+/// - no pod was created twice or beyond the target;
+/// - no pod remains, unless it has an owner or the driver has requested `Shutdown::Leave`.
+#[derive(Clone)]
+#[must_use = "a simulation does nothing until it is checked"]
+pub struct Simulation {
+    pub(crate) fleet: Name,
+    driver: Option<Main<Arc<dyn Cluster>>>,
+    worker: Main<Pod>,
+    faults: Option<Vec<Fault>>,
+    pub(crate) scripted: Vec<(Time, Scripted)>,
+    pub(crate) fault_period: Option<Span>,
+    pub(crate) time_limit: Span,
+    pub(crate) drain_limit: Span,
+    pub(crate) registration_limit: Span,
+    max_latency: Span,
+    pub(crate) requires_determinism: bool,
+    pub(crate) has_all_invariants: bool,
+    pub(crate) threads: usize,
+    #[cfg(feature = "turmoil")]
+    turmoil: Option<Arc<crate::hosts::turmoil::Configure>>,
+}
+
+impl Default for Simulation {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl fmt::Debug for Simulation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Simulation")
+            .field("fleet", &self.fleet)
+            .field("faults", &self.random_faults())
+            .finish_non_exhaustive()
+    }
+}
+
+/// # Describe the engine
+impl Simulation {
+    /// Creates a simulation with all kinds of faults. It needs a [`driver`](Self::driver).
+    pub fn new() -> Self {
+        Self {
+            fleet: "sim".into(),
+            driver: None,
+            worker: main(|pod: Pod| async move { pod.terminated().await }),
+            faults: None,
+            scripted: Vec::new(),
+            fault_period: None,
+            time_limit: Span::seconds(1800),
+            drain_limit: Span::seconds(120),
+            registration_limit: Span::seconds(60),
+            max_latency: Span(64),
+            requires_determinism: true,
+            has_all_invariants: false,
+            threads: thread::available_parallelism().map_or(1, usize::from),
+            #[cfg(feature = "turmoil")]
+            turmoil: None,
+        }
+    }
+
+    /// Sets the driver, which starts a fleet on the given cluster, does its work and returns. It is
+    /// called again after each [crash](Fault::DriverCrash). An error fails the test.
+    pub fn driver<F>(
+        mut self,
+        driver: impl Fn(Arc<dyn Cluster>) -> F + Send + Sync + 'static,
+    ) -> Self
+    where
+        F: Future<Output: Outcome> + 'static,
+    {
+        self.driver = Some(main(driver));
+        self
+    }
+
+    /// Sets the worker, which runs as the main container of each pod. Its [outcome](Outcome) is the
+    /// container's exit code. It is dropped, with all tasks that it has spawned, when its container
+    /// is killed or its node is lost. The default worker only waits for SIGTERM.
+    pub fn worker<F>(mut self, worker: impl Fn(Pod) -> F + Send + Sync + 'static) -> Self
+    where
+        F: Future<Output: Outcome> + 'static,
+    {
+        self.worker = main(worker);
+        self
+    }
+
+    /// Sets the fleet's name, for a driver that does not take it from [`Cluster::fleet`]. Defaults to
+    /// `sim`.
+    pub fn fleet(mut self, name: &str) -> Self {
+        self.fleet = name.into();
+        self
+    }
+
+    /// Runs the driver and the workers as hosts of [turmoil], so that they can use `turmoil::net`.
+    /// `configure` may change turmoil's settings, such as its latencies.
+    ///
+    /// The driver's host name is `driver`, and each worker has its pod's IP address. The seed and the
+    /// tick ([`max_latency`](Self::max_latency)) are already set. turmoil cannot freeze a host, so
+    /// [`Fault::DriverPause`] is left out.
+    #[cfg(feature = "turmoil")]
+    pub fn turmoil(
+        mut self,
+        configure: impl Fn(&mut turmoil::Builder) + Send + Sync + 'static,
+    ) -> Self {
+        self.turmoil = Some(Arc::new(configure));
+        self
+    }
+}
+
+/// # Choose the faults
+impl Simulation {
+    /// Sets the kinds from which each seed draws its random faults. Defaults to [`Fault::ALL`], or to
+    /// none if a fault is [scripted](Self::inject).
+    pub fn faults(mut self, kinds: impl IntoIterator<Item = Fault>) -> Self {
+        self.faults = Some(kinds.into_iter().collect());
+        self
+    }
+
+    /// Removes one kind from the random faults, such as a [`Fault::DriverCrash`] that the engine is
+    /// not meant to survive.
+    pub fn without(mut self, kind: Fault) -> Self {
+        let kinds = self.faults.get_or_insert_with(|| Fault::ALL.to_vec());
+        kinds.retain(|it| *it != kind);
+        self
+    }
+
+    /// Injects a fault at this time of each run. The seed chooses its victim and its duration.
+    pub fn inject(self, at: Duration, fault: Fault) -> Self {
+        self.script(at, Scripted::Kind(fault))
+    }
+
+    /// Changes the cluster at this time of each run. `description` appears in the report. To end a
+    /// lasting fault, add a second change.
+    pub fn inject_with(
+        self,
+        at: Duration,
+        description: &str,
+        change: impl Fn(&mut World) + Send + Sync + 'static,
+    ) -> Self {
+        let custom = Scripted::Custom(description.to_owned(), Arc::new(change));
+        self.script(at, custom)
+    }
+
+    /// Sets the time within which random faults start. Defaults to the time that the engine needs
+    /// without faults, which an extra run measures.
+    pub fn fault_period(mut self, period: Duration) -> Self {
+        self.fault_period = Some(period.into());
+        self
+    }
+
+    fn script(mut self, at: Duration, fault: Scripted) -> Self {
+        self.scripted.push((Time(0).after(at.into()), fault));
+        self
+    }
+}
+
+/// # Change the limits
+/// All limits are in virtual time.
+impl Simulation {
+    /// Sets how soon the driver must return after the last fault has ended. Defaults to 30 minutes.
+    pub fn time_limit(mut self, limit: Duration) -> Self {
+        self.time_limit = limit.into();
+        self
+    }
+
+    /// Sets how soon the driver must call `Handle::drained` after `Notice::Drain`, if the worker keeps
+    /// running. Defaults to 2 minutes. `Duration::MAX` turns the check off.
+    pub fn drain_limit(mut self, limit: Duration) -> Self {
+        self.drain_limit = limit.into();
+        self
+    }
+
+    /// Sets how soon the driver must call `Handle::registered` after `Notice::Started`, if the worker
+    /// keeps running. Defaults to 1 minute. `Duration::MAX` turns the check off.
+    pub fn registration_limit(mut self, limit: Duration) -> Self {
+        self.registration_limit = limit.into();
+        self
+    }
+
+    /// Sets the longest delay of a message between two processes, of a watch event and of SIGTERM.
+    /// Defaults to 64 ms, and is at least 1 ms. A shorter delay makes the test slower.
+    pub fn max_latency(mut self, latency: Duration) -> Self {
+        self.max_latency = Span::from(latency).max(Span(1));
+        self
+    }
+}
+
+/// # Run the test
+impl Simulation {
+    /// Runs each seed, and returns what they have covered.
+    ///
+    /// The first 8 seeds and every 10th run twice, to check that they repeat. If the environment
+    /// variable `EVENKEEL_REPLAY` is set, only the run that it names is executed, and its events are
+    /// printed.
+    ///
+    /// # Panics
+    /// Panics with the [report](Failure) of the first seed that fails or does not repeat, and in the
+    /// same cases as [`try_check`](Self::try_check).
+    #[track_caller]
+    pub fn check(&self, seeds: impl IntoIterator<Item = u64, IntoIter: Send>) -> Summary {
+        match self.try_check(seeds) {
+            Ok(summary) => summary,
+            Err(failure) => panic!("{failure}"),
+        }
+    }
+
+    /// Like [`check`](Self::check), but returns the failure.
+    ///
+    /// # Errors
+    /// Returns the first seed that fails or does not repeat.
+    ///
+    /// # Panics
+    /// Panics if there is no driver or no seed, if `EVENKEEL_REPLAY` is malformed, or if a
+    /// [`Fault::DriverPause`] is scripted together with turmoil.
+    #[track_caller]
+    pub fn try_check(
+        &self,
+        seeds: impl IntoIterator<Item = u64, IntoIter: Send>,
+    ) -> Result<Summary, Failure> {
+        assert!(self.driver.is_some(), "call `Simulation::driver` first");
+        let is_supported = |(_, fault): &(Time, Scripted)| match fault {
+            Scripted::Kind(kind) => self.supports(*kind),
+            Scripted::Custom(..) => true,
+        };
+        assert!(
+            self.scripted.iter().all(is_supported),
+            "turmoil does not support `Fault::DriverPause`"
+        );
+        search(self, seeds.into_iter())
+    }
+
+    /// Accepts seeds that do not repeat. A failure is still reported, but may not shrink or replay.
+    pub fn allow_nondeterminism(mut self) -> Self {
+        self.requires_determinism = false;
+        self
+    }
+
+    /// Sets how many seeds run in parallel. Defaults to the number of CPUs, and is at least 1.
+    pub fn threads(mut self, threads: usize) -> Self {
+        self.threads = threads.max(1);
+        self
+    }
+
+    /// Also checks the invariants that test only Evenkeel itself. Not a stable API.
+    #[doc(hidden)]
+    pub fn with_all_invariants(mut self) -> Self {
+        self.has_all_invariants = true;
+        self
+    }
+}
+
+impl Simulation {
+    pub(crate) fn random_faults(&self) -> Vec<Fault> {
+        let default: &[Fault] = match self.scripted.is_empty() {
+            true => Fault::ALL,
+            false => &[],
+        };
+        let kinds = self.faults.as_deref().unwrap_or(default).iter().copied();
+        kinds.filter(|kind| self.supports(*kind)).collect()
+    }
+
+    fn supports(&self, fault: Fault) -> bool {
+        #[cfg(feature = "turmoil")]
+        let can_pause = self.turmoil.is_none();
+        #[cfg(not(feature = "turmoil"))]
+        let can_pause = true;
+        can_pause || fault != Fault::DriverPause
+    }
+
+    pub(crate) fn hosts(&self, seed: u64) -> Box<dyn Hosts> {
+        #[cfg(feature = "turmoil")]
+        if let Some(configure) = &self.turmoil {
+            use crate::hosts::turmoil::Turmoil;
+            return Box::new(Turmoil::new(seed, self.max_latency, &**configure));
+        }
+        Box::new(Lockstep::new(seed, self.max_latency))
+    }
+
+    pub(crate) fn driver_main(&self, cluster: Arc<dyn Cluster>) -> LocalBoxFuture<'static, Exit> {
+        self.driver.as_ref().expect("`try_check` requires a driver")(cluster)
+    }
+
+    pub(crate) fn worker_main(&self, pod: Pod) -> LocalBoxFuture<'static, Exit> {
+        (self.worker)(pod)
+    }
+}
+
+/// Wraps a function so that it is called only inside its process's runtime.
+fn main<T: 'static, F>(function: impl Fn(T) -> F + Send + Sync + 'static) -> Main<T>
+where
+    F: Future<Output: Outcome> + 'static,
+{
+    let function = Arc::new(function);
+    Arc::new(move |argument| {
+        let function = function.clone();
+        Box::pin(async move { exit_of(function(argument).await) })
+    })
+}

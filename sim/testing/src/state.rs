@@ -1,0 +1,185 @@
+//! The state of one run outside its processes: the cluster, the active faults and the checks.
+
+use crate::{
+    Fault, Simulation,
+    checks::Checks,
+    failure::Problem,
+    hosts::Clock,
+    inject::ActiveFaults,
+    trace::{Entry, Event},
+};
+use evenkeel::{
+    Span, Time,
+    api::quantity::Quantity,
+    core::Name,
+    fake::{FaultProfile, Stopping, World, WorldConfig},
+};
+use serde_json::Value;
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+use tokio::sync::Notify;
+
+type Timer = Box<dyn FnOnce(&mut State) + Send>;
+
+pub(crate) struct State {
+    pub fleet: Name,
+    pub world: World,
+    /// The manifest of each pod by its UID, because the cluster does not store the environment.
+    pub manifests: BTreeMap<String, Value>,
+    /// The number of the running driver, counted from 1.
+    pub driver: Option<u32>,
+    /// What the faults have done to the driver's process, and the run has yet to apply.
+    pub commands: Vec<DriverCommand>,
+    /// Set when a worker may have to start or stop.
+    pub pods_changed: bool,
+    pub faults: ActiveFaults,
+    pub checks: Checks,
+    /// Wakes the watches when they may have new events.
+    pub watches: Arc<Notify>,
+    pub clock: Option<Clock>,
+    pub log: Log,
+    timers: BTreeMap<(Time, u64), Timer>,
+    timers_set: u64,
+    seen_revision: u64,
+    seen_signals: u64,
+}
+
+pub(crate) enum DriverCommand {
+    Start,
+    Kill,
+    Pause(Span),
+}
+
+/// What has happened in a run.
+#[derive(Default)]
+pub(crate) struct Log {
+    pub entries: Vec<Entry>,
+    /// The faults that had an effect. A custom fault has no kind.
+    pub faults: Vec<(Option<Fault>, Entry)>,
+    /// The first problem, which ends the run.
+    pub problem: Option<Problem>,
+    /// The flight record of each controller, if they are recorded.
+    pub flights: Option<Vec<Arc<Mutex<Vec<u8>>>>>,
+    /// Whether the entries are also printed.
+    pub is_verbose: bool,
+}
+
+impl Log {
+    pub fn push(&mut self, at: Time, event: Event) {
+        let entry = Entry(at, event);
+        if self.is_verbose && !entry.is_input() {
+            eprintln!("{entry}");
+        }
+        self.entries.push(entry);
+    }
+}
+
+impl State {
+    pub fn new(simulation: &Simulation, seed: u64, clock: Option<Clock>, log: Log) -> Self {
+        let mut world = World::new(world_config(seed));
+        // The workers decide when they exit.
+        world.set_stopping(Stopping::Never);
+        Self {
+            fleet: simulation.fleet.clone(),
+            seen_revision: world.revision(),
+            seen_signals: world.signals(),
+            world,
+            manifests: BTreeMap::new(),
+            driver: None,
+            commands: vec![DriverCommand::Start],
+            pods_changed: false,
+            faults: ActiveFaults::default(),
+            checks: Checks::new(simulation),
+            watches: Arc::default(),
+            clock,
+            log,
+            timers: BTreeMap::new(),
+            timers_set: 0,
+        }
+    }
+
+    pub fn now(&self) -> Time {
+        self.world.now()
+    }
+
+    pub fn set_timer(&mut self, at: Time, timer: impl FnOnce(&mut Self) + Send + 'static) {
+        self.timers_set += 1;
+        self.timers.insert((at, self.timers_set), Box::new(timer));
+    }
+
+    /// Returns when the cluster next changes by itself, or a timer fires.
+    pub fn next_due(&self) -> Option<Time> {
+        let timer = self.timers.first_key_value().map(|((at, _), _)| *at);
+        timer.into_iter().chain(self.world.next_due()).min()
+    }
+
+    /// Advances the time to `to`, unless it is already later.
+    pub fn advance(&mut self, to: Time) {
+        while let Some(at) = self.next_due().filter(|at| *at <= to) {
+            self.world.advance(at);
+            self.publish_changes();
+            if let Some(timer) = self.timers.first_entry().filter(|it| it.key().0 <= at) {
+                timer.remove()(self);
+                self.publish_changes();
+            }
+        }
+        self.world.advance(to);
+    }
+
+    /// Passes the cluster's changes to the checks and the watches.
+    pub fn publish_changes(&mut self) {
+        if self.seen_revision != self.world.revision() {
+            let changes = self.world.changes_after(self.seen_revision);
+            let changes = Vec::from_iter(changes.map(|it| (it.now.clone(), it.removed)));
+            self.seen_revision = self.world.revision();
+            for (pod, is_gone) in changes {
+                self.pods_changed = true;
+                self.check_pod(&pod, is_gone);
+                if is_gone {
+                    self.manifests.remove(&pod.metadata.uid);
+                }
+            }
+        }
+        if self.seen_signals != self.world.signals() {
+            self.seen_signals = self.world.signals();
+            self.watches.notify_waiters();
+        }
+    }
+
+    pub fn record(&mut self, text: String) {
+        self.log.push(self.now(), Event::Text(text));
+    }
+
+    /// Fails the run, unless it has already failed. Problems with the same `key` count as the same.
+    pub fn fail(&mut self, key: impl Into<String>, message: String) {
+        let (at, key) = (self.now(), key.into());
+        self.log.problem.get_or_insert(Problem { at, key, message });
+    }
+}
+
+/// Returns a cluster with room for any fleet, whose timing depends on the seed.
+fn world_config(seed: u64) -> WorldConfig {
+    let mut rng = fastrand::Rng::with_seed(!seed);
+    let profile = FaultProfile {
+        seed,
+        nodes: rng.u32(2..=5),
+        node_pods: u32::MAX,
+        node_cpu: Quantity::units(1 << 20),
+        node_memory: Quantity::units(1 << 50),
+        start: Span([100, 2000, 8000][rng.usize(0..3)]),
+        api_latency: Span([2, 5, 50, 400][rng.usize(0..4)]),
+        ..FaultProfile::default()
+    };
+    let config = WorldConfig {
+        audit: 0,
+        ..WorldConfig::default()
+    };
+    config.with_fault_profile(profile)
+}
+
+/// Locks a mutex even if it is poisoned, because a run is still reported after a panic.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,10 @@
+//! Tests the simulation through its public API, and tests Evenkeel's runtime with it.
+
+mod determinism;
+#[path = "../examples/jobs/engine.rs"]
+mod engine;
+mod kit;
+mod manual;
+mod processes;
+mod reports;
+mod runtime;

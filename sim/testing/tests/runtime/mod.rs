@@ -1,0 +1,20 @@
+//! Searches for bugs in Evenkeel's own runtime. `RUNTIME_SEEDS=0..10000` selects the seeds.
+
+mod engine;
+
+use evenkeel_testing::Fault;
+use std::{env, thread};
+
+#[test]
+fn runtime_breaks_no_invariant() {
+    let seeds = env::var("RUNTIME_SEEDS").unwrap_or_else(|_| "0..6".to_owned());
+    let (start, end) = seeds.split_once("..").expect("a range such as 0..100");
+    let seeds = start.parse().unwrap()..end.parse().unwrap();
+    let threads = thread::available_parallelism().map_or(1, usize::from);
+    let [first, summary] = engine::check(seeds, threads).unwrap();
+    println!("{first:?}");
+    println!("{summary:?}");
+    if summary.seeds() >= 100 {
+        assert!(Fault::ALL.iter().all(|fault| summary.injected(*fault) > 0));
+    }
+}
