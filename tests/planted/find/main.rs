@@ -3,6 +3,7 @@
 //! creates, because the bugs exist nowhere else.
 
 mod operator;
+mod runtime;
 mod scenarios;
 mod search;
 mod worlds;
@@ -46,17 +47,23 @@ fn run(args: &Args) -> Result<bool, String> {
         let finders = bug.spec.found_by.iter();
         finders.map(move |finder| (*bug, &**finder))
     });
-    // Exploration uses all threads and enables its bug globally, so it runs separately.
-    let (worlds, others): (Vec<_>, Vec<_>) = tasks.partition(|(_, finder)| *finder == "explore");
+    // These use all threads and enable their bug globally, so they run separately.
+    let (global, others): (Vec<_>, Vec<_>) =
+        tasks.partition(|(_, finder)| matches!(*finder, "explore" | "runtime"));
     let jobs = args
         .jobs
         .unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from));
     // Silence panic messages: a planted bug may panic in any of thousands of simulation runs.
     let hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(|_| {}));
-    let missed: usize = worlds
+    let missed: usize = global
         .iter()
-        .map(|(bug, _)| run_finder(bug, "explore", || worlds::find(bug, jobs)))
+        .map(|(bug, finder)| {
+            run_finder(bug, finder, || match *finder {
+                "runtime" => runtime::find(bug, jobs),
+                _ => worlds::find(bug, jobs),
+            })
+        })
         .sum();
     let (next, missed_total) = (AtomicUsize::new(0), AtomicUsize::new(missed));
     thread::scope(|scope| {

@@ -30,7 +30,7 @@ pub struct BugSpec {
     pub what: String,
     /// The tests that must detect the bug: `scenarios` (those that name the rule), `explore`, or
     /// the invariant that the search is expected to find violated. The prefix `operator-` selects
-    /// the simulation of the operator instead.
+    /// the simulation of the operator instead, and `runtime` is the search of the runtime.
     pub found_by: Vec<String>,
     /// The kind of test case that the search generates, if ordinary ones rarely reveal the bug.
     #[serde(default)]

@@ -15,12 +15,9 @@ use std::{
 /// The edits for each file, each with the bug that it belongs to.
 type Files<'a> = BTreeMap<&'a str, Vec<(&'a Bug, &'a Edit)>>;
 
-/// The core's manifest, and the replacement that adds the dependency needed for `switch`.
-const MANIFEST: (&str, &str, &str) = (
-    "core/Cargo.toml",
-    "\n[dependencies]\n",
-    "\n[dependencies]\nevenkeel-planted = { path = \"../tests/planted\" }\n",
-);
+/// The manifests of the crates that have bugs.
+const MANIFESTS: [&str; 2] = ["core/Cargo.toml", "adapters/runtime/Cargo.toml"];
+const DEPENDENCIES: &str = "\n[dependencies]\n";
 
 /// Returns the content of each file that a bug changes, with all bugs planted.
 ///
@@ -62,12 +59,16 @@ pub fn planted(root: &Path, bugs: &[Bug]) -> Result<BTreeMap<PathBuf, String>, V
 /// Returns an error if an entry does not match, Git fails, or a file cannot be read or written.
 pub fn create(root: &Path, copy: &Path, bugs: &[Bug]) -> Result<(), String> {
     let mut planted = planted(root, bugs).map_err(|errors| errors.join("\n"))?;
-    let (file, text, becomes) = MANIFEST;
-    let manifest = fs::read_to_string(root.join(file)).map_err(|error| error.to_string())?;
-    if !manifest.contains(text) {
-        return Err(format!("{file}: no [dependencies] line found"));
+    for file in MANIFESTS {
+        let manifest = fs::read_to_string(root.join(file)).map_err(|error| error.to_string())?;
+        if !manifest.contains(DEPENDENCIES) {
+            return Err(format!("{file}: no [dependencies] line found"));
+        }
+        // `PLANTED` calls `switch`.
+        let up = "../".repeat(file.matches('/').count());
+        let added = format!("{DEPENDENCIES}evenkeel-planted.path = \"{up}tests/planted\"\n");
+        planted.insert(file.into(), manifest.replacen(DEPENDENCIES, &added, 1));
     }
-    planted.insert(file.into(), manifest.replacen(text, becomes, 1));
     let listed = Command::new("git")
         .args([
             "ls-files",

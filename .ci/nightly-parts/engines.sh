@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# Runs async engines in the simulation: the search of the runtime, the examples, and a test with tokio's seed.
+# SEARCH_ROUND=N selects the Nth range of seeds.
+source .ci/lib/common.sh
+
+round=${SEARCH_ROUND:-0}
+package=(--locked -p evenkeel-testing --features turmoil)
+
+search_runtime() {
+  RUNTIME_SEEDS=$((round * 10000))..$(((round + 1) * 10000)) \
+    cargo test "${package[@]}" --profile search --test outside runtime:: -- --nocapture
+}
+
+# The flag changes every crate, so this build has its own directory.
+test_with_tokio_seed() {
+  RUSTFLAGS='--cfg tokio_unstable' cargo test "${package[@]}" --target-dir target/tokio-unstable --test outside determinism::
+}
+
+step lint cargo clippy "${package[@]}" --all-targets -- -D warnings
+step runtime search_runtime
+step jobs cargo run "${package[@]}" --profile search --example jobs 2000
+step network cargo run "${package[@]}" --profile search --example network 500
+step tokio-seed test_with_tokio_seed
