@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Follows each tutorial in docs/ with tests/tutorials/run.py, and continues after a failure. The Fleet and Spark tutorials run on a
-# real node. TUTORIALS selects some of them, as in TUTORIALS="dask pool". EVENKEEL_BIN, EVENKEEL_JAR and SPARK_HOME are built or
+# Follows each tutorial in docs/ with tests/tutorials/run.py, and continues after a failure. The Fleet, Rust and Spark tutorials run
+# on a real node. TUTORIALS selects some of them, as in TUTORIALS="dask pool". EVENKEEL_BIN, EVENKEEL_JAR and SPARK_HOME are built or
 # downloaded unless they are set.
 source .ci/lib/common.sh
 source .ci/lib/chart.sh
@@ -16,6 +16,11 @@ run_tutorial() {
       node_available tutorials || return 0
       prepare_chart_tests
       follow_on_node fleet
+      ;;
+    rust)
+      node_available tutorials || return 0
+      cargo fetch --locked
+      CARGO_NET_OFFLINE=true follow_on_node rust
       ;;
     spark)
       node_available tutorials || return 0

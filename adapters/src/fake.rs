@@ -2,6 +2,9 @@
 //! [`FakeCluster`] implements [`Cluster`](evenkeel_port::Cluster) for it. Engine tests, the demo and
 //! the simulator all use it.
 //!
+//! To test an engine against random faults, with workers and driver crashes, use the crate
+//! `evenkeel-testing`, which builds on this module.
+//!
 //! # Usage
 //! In a `#[tokio::test(start_paused = true)]`, create a `FakeCluster` and pass it to the code under
 //! test. Virtual time follows tokio's clock, so hours pass in milliseconds. Use

@@ -1,0 +1,21 @@
+//! Runs the engine on Kubernetes.
+
+mod engine;
+#[cfg(test)]
+mod simulation;
+
+use evenkeel::{KubeCluster, KubeOptions, PodTemplate};
+use std::{env, error::Error, sync::Arc};
+
+#[tokio::main]
+async fn main() -> Result<(), Box<dyn Error>> {
+    // Evenkeel sets these variables in every executor that it starts.
+    if let Ok(id) = env::var("EVENKEEL_EXECUTOR_ID") {
+        return Ok(engine::executor(&id, &env::var("EVENKEEL_URL")?).await?);
+    }
+    let cluster = KubeCluster::connect(&KubeOptions::default(), "squares").await?;
+    let template = PodTemplate::from_image("registry.example/squares:1")?;
+    let sum = engine::driver(Arc::new(cluster), template, "0.0.0.0", &env::var("POD_IP")?).await?;
+    println!("the sum is {sum}");
+    Ok(())
+}
