@@ -34,7 +34,7 @@
 //! The driver and each worker have their own single-threaded tokio runtime, so a crash also ends the
 //! tasks that they have spawned. Their destructors still run, which closes their channels.
 //!
-//! - The runtimes have no I/O. Connect the processes with channels that you keep in [`shared`], or
+//! - The runtimes have no I/O. Connect the processes with channels that you keep in [`shared()`], or
 //!   with the simulated TCP of the feature `turmoil`.
 //! - Each process has its own clock, as on separate machines. Don't send an `Instant` to another one.
 //! - Timers are exact. A message from another process arrives after at most
