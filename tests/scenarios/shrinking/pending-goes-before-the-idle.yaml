@@ -1,4 +1,4 @@
-scenario: an old pending pod is removed before an idle executor, but the idle executor is removed while the pending pod is still protected
+scenario: pending pods are removed before an idle executor, the unprotected one first
 about: SHRINK-1, SHRINK-2; one at a time, as many as are in excess
 config: {pending_protection: 60s, start_timeout: never, drain_timeout: 5m}
 groups: {default: {target: 3, shrink: idle, idle_timeout: 60s}}
@@ -13,7 +13,9 @@ steps:
 - target: {default: 3}
 - expect: {delete: [3]}
 - target: {default: 2}
+- expect: {delete: [4]}
+- target: {default: 1}
 - expect: {drain: [1]}
 - advance: 1h
 - expect_within: {delete: [1], drain: []}
-- state: {default: {target: 2, counting: 2}}
+- state: {default: {target: 1, counting: 1}}
