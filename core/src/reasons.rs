@@ -162,5 +162,7 @@ reasons! {
         NoCapacity => Some(Unmet::NotPermitted),
         /// With `engine: none`, the cluster has lost contact with the executor (SEE-1).
         StateUnknown => Some(Unmet::WaitingForRegistration),
+        /// The worker is busy, and its rollout or move already drains `max_draining` others (SERVICE).
+        MaxDraining => None,
     }
 }

@@ -35,7 +35,7 @@ pub struct Service {
     pub max_surge: Amount,
     /// How far a rollout may take the available workers below the target.
     pub max_unavailable: Amount,
-    /// While this many workers are draining, a rollout chooses no further busy one.
+    /// While rollouts and moves are draining this many workers, they choose no further busy one.
     pub max_draining: Amount,
     /// How long a pod must have been Ready to be available.
     pub min_ready: Span,

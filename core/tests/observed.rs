@@ -5,8 +5,8 @@ use evenkeel_core::{
     ActionId, RequestId, Time,
     input::{self, EngineReport, Failure, Phase},
     observed::{
-        ClusterMetric, Denial, Input, Listing, Outcome, PodView, Refusal, Report, WatchEnd,
-        WatchEvent, WorkReport, ZoneId,
+        ClusterMetric, Denial, Input, Listing, Load, Outcome, PodView, Refusal, Report, Source,
+        WatchEnd, WatchEvent, WorkReport, ZoneId,
     },
     work::WorkState,
 };
@@ -58,6 +58,13 @@ fn examples() -> Vec<Input> {
         denied(Denial::PriorityClassMissing),
         WorkReport::new(FIRST_EXECUTOR, WorkState::Busy, Some(7)).into(),
         WorkReport::new(FIRST_EXECUTOR, WorkState::Drained, None).into(),
+        WorkReport::new(FIRST_EXECUTOR, WorkState::Busy, None)
+            .with_source(Source::Probe)
+            .with_load(Some(Load::of_thousandths(2500)))
+            .into(),
+        WorkReport::new(FIRST_EXECUTOR, WorkState::Drained, None)
+            .with_source(Source::Sigterm)
+            .into(),
         cluster(ClusterMetric::Zone(ZoneId::of("eu-1"))),
         cluster(ClusterMetric::Pulling(true)),
         cluster(ClusterMetric::DiskLimit(6 << 30)),

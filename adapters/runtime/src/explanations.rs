@@ -263,6 +263,11 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
             "some workers have an outdated template, but the rollout is paused",
             "resume the Deployment",
         ],
+        Reason::MaxDraining => [
+            "waiting to drain",
+            "busy workers keep taking tasks, because max_draining others are still draining",
+            "wait, or raise max_draining",
+        ],
         Reason::NoCapacity => [
             "no capacity",
             "the cluster has no resources for the group's executors at the moment",

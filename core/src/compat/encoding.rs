@@ -10,7 +10,7 @@
 
 use crate::{
     input::{EngineReport, PodView, Refusal},
-    observed::{ClusterMetric, Conditions, Denial, Report, Source, WorkReport, ZoneId},
+    observed::{ClusterMetric, Conditions, Denial, Load, Report, Source, WorkReport, ZoneId},
     types::{ExecutorId, Name},
     work::WorkState,
 };
@@ -117,8 +117,8 @@ impl ClusterMetric {
 }
 
 impl WorkReport {
-    /// The metric's name is this prefix, the state and, after a slash, any source but the pod. Its
-    /// value is the sequence number, or -1.
+    /// The metric's name is this prefix, the state, any load after a colon and, after a slash, any
+    /// source but the pod. Its value is the sequence number, or -1.
     const PREFIX: &str = "cluster/work/";
 
     /// Returns this report as an [`input::Input`](crate::input::Input) carries it.
@@ -129,10 +129,13 @@ impl WorkReport {
             Source::Pod => String::new(),
             Source::Probe => "/probe".to_owned(),
             Source::Reporter(reporter) => format!("/{reporter}"),
+            Source::Sigterm => "/sigterm".to_owned(),
         };
+        let load = self.load.map(|load| format!(":{}", load.0));
+        let (state, load) = (self.state.name(), load.unwrap_or_default());
         EngineReport::Metric {
             executor: self.executor,
-            name: format!("{}{}{source}", Self::PREFIX, self.state.name()).into(),
+            name: format!("{}{state}{load}{source}", Self::PREFIX).into(),
             value: self.sequence.map_or(-1, signed),
         }
     }
@@ -152,10 +155,16 @@ impl WorkReport {
         let (state, source) = match name.split_once('/') {
             None => (name, Source::Pod),
             Some((state, "probe")) => (state, Source::Probe),
+            Some((state, "sigterm")) => (state, Source::Sigterm),
             Some((state, reporter)) => (state, Source::Reporter(reporter.parse().ok()?)),
         };
+        let (state, load) = match state.split_once(':') {
+            Some((state, load)) => (state, Some(Load(load.parse().ok()?))),
+            None => (state, None),
+        };
         let state = WorkState::from_name(state)?;
-        Some(Self::new(*executor, state, (*value).try_into().ok()).with_source(source))
+        let report = Self::new(*executor, state, (*value).try_into().ok());
+        Some(report.with_source(source).with_load(load))
     }
 }
 

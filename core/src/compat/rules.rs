@@ -48,6 +48,11 @@ impl Config {
     pub(crate) fn counts_disruptions_across_backoff(&self) -> bool {
         self.rules_version >= 2
     }
+
+    /// SERVICE: `max_draining` also counted the workers of a scale-in, and had no reason of its own.
+    pub(crate) fn limits_only_rollout_drains(&self) -> bool {
+        self.rules_version >= 3
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

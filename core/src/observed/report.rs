@@ -29,6 +29,30 @@ pub struct WorkReport {
     pub sequence: Option<u64>,
     /// Where in the worker's pod the report comes from.
     pub source: Source,
+    /// How much work a busy worker has, if the report says so (SERVICE).
+    pub load: Option<Load>,
+}
+
+/// An amount of work, in thousandths of a task. The core only adds and compares loads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Load(pub(crate) u64);
+
+impl Load {
+    /// Ranks a worker whose load is not known after all others.
+    pub(crate) const UNKNOWN: Self = Self(u64::MAX);
+    pub(crate) const ONE_TASK: Self = Self(1000);
+
+    /// Returns the load of this many tasks.
+    #[must_use]
+    pub fn of_tasks(tasks: u32) -> Self {
+        Self(u64::from(tasks) * Self::ONE_TASK.0)
+    }
+
+    /// Returns the load of this many thousandths of a task.
+    #[must_use]
+    pub fn of_thousandths(thousandths: u64) -> Self {
+        Self(thousandths)
+    }
 }
 
 /// The origin of a [`WorkReport`]. Only the pods of the operator distinguish them (SERVICE).
@@ -42,6 +66,9 @@ pub enum Source {
     Probe,
     /// A program that speaks only for itself.
     Reporter(Reporter),
+    /// The operator, for a chosen worker that finishes its tasks on SIGTERM. The report ends the
+    /// drain, whatever its state is, so that the pod is deleted.
+    Sigterm,
 }
 
 impl Source {
@@ -50,7 +77,7 @@ impl Source {
     pub fn reporter(self) -> Option<Reporter> {
         match self {
             Self::Reporter(reporter) => Some(reporter),
-            Self::Pod | Self::Probe => None,
+            Self::Pod | Self::Probe | Self::Sigterm => None,
         }
     }
 }
@@ -64,6 +91,7 @@ impl WorkReport {
             state,
             sequence,
             source: Source::Pod,
+            load: None,
         }
     }
 
@@ -71,6 +99,13 @@ impl WorkReport {
     #[must_use]
     pub fn with_source(mut self, source: Source) -> Self {
         self.source = source;
+        self
+    }
+
+    /// Sets how much work the worker has. Only a `busy` report keeps it.
+    #[must_use]
+    pub fn with_load(mut self, load: Option<Load>) -> Self {
+        self.load = load.filter(|_| self.state == WorkState::Busy);
         self
     }
 }

@@ -14,5 +14,6 @@ pub mod gates;
 pub mod marks;
 pub mod probes;
 pub mod references;
+pub mod sigterm;
 pub mod takeover;
 pub mod tokens;

@@ -70,10 +70,23 @@ pub enum Answer {
     Busy,
     /// A server has responded, but not with the worker's state.
     Invalid,
+    /// A server has closed the connection or has responded as a proxy does whose worker is down.
+    NoUpstream,
     /// The pod was reached, and nothing listens at the port.
     Refused,
     /// Nothing is known, as after a timeout.
     Missing,
+}
+
+/// Whether a probed worker that was chosen for removal still takes tasks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Intake {
+    /// It has accepted the drain request, is terminating, or does not run.
+    Stopped,
+    /// Its first probe since the choice, or since the operator's start, has not finished.
+    Unknown,
+    /// It has no drain request, or that request has failed.
+    Continues,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -93,7 +106,11 @@ struct Worker {
 struct Run {
     target: Target,
     has_accepted_drain: bool,
+    /// Whether a probe has finished since the worker was chosen.
+    was_asked_to_drain: bool,
     refused_since: Option<Time>,
+    /// Since when a container has been down while a proxy has answered in the worker's place.
+    no_upstream_since: Option<Time>,
     /// Since when all containers have run without a response.
     hanging_since: Option<Time>,
 }
@@ -187,6 +204,26 @@ impl Probes {
         let worker = self.workers.get(&id);
         worker.is_some_and(|worker| worker.has_never_responded(state))
     }
+
+    /// Returns whether a chosen worker that has a probe still takes tasks.
+    #[must_use]
+    pub fn intake(&self, id: ExecutorId, state: ExecutorState<'_>) -> Intake {
+        let target = Target::of(state).filter(|_| !state.record().is_stopped());
+        let Some(target) = target.filter(|_| !self.has_never_responded(id, state)) else {
+            return Intake::Stopped;
+        };
+        let run = self.workers.get(&id).and_then(|worker| worker.run.as_ref());
+        match run.filter(|run| run.target == target && run.was_asked_to_drain) {
+            None => Intake::Unknown,
+            Some(run) if run.has_accepted_drain => Intake::Stopped,
+            Some(_) => Intake::Continues,
+        }
+    }
+}
+
+/// Returns whether the worker has ever given a valid answer, also to an earlier operator.
+fn has_answered(state: ExecutorState<'_>) -> bool {
+    state.is_registered() || state.worker().recorded.has_reported()
 }
 
 impl Worker {
@@ -195,7 +232,9 @@ impl Worker {
         self.run.get_or_insert_with(|| Run {
             target: target.clone(),
             has_accepted_drain: false,
+            was_asked_to_drain: false,
             refused_since: None,
+            no_upstream_since: None,
             hanging_since: None,
         })
     }
@@ -206,8 +245,11 @@ impl Worker {
         self.was_ready |= state.is_pod_ready();
         let run = self.run(&request.target);
         run.has_accepted_drain |= request.drain == Drain::Accepted;
+        run.was_asked_to_drain |= request.drain != Drain::NotNeeded;
         let since = |since: Option<Time>, holds: bool| holds.then(|| since.unwrap_or(now));
         run.refused_since = since(run.refused_since, answer == Answer::Refused);
+        let is_down = answer == Answer::NoUpstream && state.worker().stopped != Stopped::None;
+        run.no_upstream_since = since(run.no_upstream_since, is_down);
         // A stopped sidecar also keeps the pod from being Ready.
         let all_run = state
             .worker_pod()
@@ -216,7 +258,7 @@ impl Worker {
     }
 
     fn has_never_responded(&self, state: ExecutorState<'_>) -> bool {
-        !self.has_responded && !state.is_registered() && !state.worker().recorded.has_reported()
+        !self.has_responded && !has_answered(state)
     }
 
     /// Returns whether the failed probes show that the worker's program has exited, or has never
@@ -233,6 +275,8 @@ impl Worker {
             && (is_expected || has_lasted(run.refused_since));
         let has_not_started =
             has_lasted(run.refused_since) || !self.was_ready && has_lasted(run.hanging_since);
-        has_exited || self.has_never_responded(state) && has_not_started
+        // After a valid answer, the container that is down may be a proxy in front of a busy worker.
+        let crashes_at_start = !has_answered(state) && has_lasted(run.no_upstream_since);
+        has_exited || crashes_at_start || self.has_never_responded(state) && has_not_started
     }
 }

@@ -171,6 +171,9 @@ pub struct WorkKeys {
     pub state: WorkState,
     #[serde(default)]
     pub seq: Option<u64>,
+    /// The number of the worker's tasks.
+    #[serde(default)]
+    pub tasks: Option<u32>,
     /// The expected reply. Compared only if the key is present.
     #[serde(default)]
     pub reply: Option<WorkReply>,

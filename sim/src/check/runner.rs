@@ -18,7 +18,7 @@ use evenkeel::{
             Checkpoint, ClaimView, DesiredChange, DesiredGroup, EngineReport, KillReason,
             MemoryView,
         },
-        observed::{Input, PodView, WatchEnd, WatchEvent, WorkReport},
+        observed::{Input, Load, PodView, WatchEnd, WatchEvent, WorkReport},
         output::{Action, Cause},
         plan::Class,
     },
@@ -228,7 +228,8 @@ impl<'a> Runner<'a> {
                 let mut mismatches = Vec::new();
                 for (id, keys) in &reports.0 {
                     let id = id.resolve(harness.incarnation());
-                    let report = WorkReport::new(id, keys.state, keys.seq);
+                    let load = keys.tasks.map(Load::of_tasks);
+                    let report = WorkReport::new(id, keys.state, keys.seq).with_load(load);
                     harness.send_and_settle(Input::from(report))?;
                     let controller = &harness.controller;
                     let got = controller.snapshot().work_reply(controller.config(), id);

@@ -77,7 +77,7 @@ draining-is-unlimited:
   what: a rollout ignores max_draining
   found-by: [scenarios]
   edits:
-    - file: core/src/rules/service/plan.rs
+    - file: core/src/rules/service/draining.rs
       text: u64::from(summary.state.tally.finishing_tasks);
       becomes: u64::from(summary.state.tally.finishing_tasks) * u64::from(!PLANTED);
 
@@ -125,3 +125,21 @@ unlabeled-worker-is-deleted:
     - file: core/src/rules/see/observe.rs
       text: policy.detaches_unlabeled_pods()
       becomes: policy.detaches_unlabeled_pods() && !PLANTED
+
+load-is-ignored:
+  rule: SERVICE
+  what: a scale-in treats one task like many
+  found-by: [scenarios]
+  edits:
+    - file: core/src/rules/service/plan.rs
+      text: worker.load.filter(|_| usefulness == Usefulness::Busy);
+      becomes: worker.load.filter(|_| usefulness == Usefulness::Busy && !PLANTED);
+
+scale-in-uses-up-max-draining:
+  rule: SERVICE
+  what: the workers that drain for a scale-in hold up a rollout
+  found-by: [scenarios]
+  edits:
+    - file: core/src/rules/service/draining.rs
+      text: if draining > 0 &&
+      becomes: if draining > 0 && !PLANTED &&

@@ -7,7 +7,6 @@ use crate::{
     output::Why,
     plan::WakeReason,
     reconcile::{GroupSummary, Planner},
-    rules::service::plan::limit_busy,
     service::Service,
     snapshot::Executor,
 };
@@ -37,11 +36,8 @@ impl Planner<'_> {
         victims.reverse();
         let rolled = self.plan.rolled.iter();
         let rolled = rolled.filter(|(_, group)| group == summary.group).count() as u64;
-        let draining = u64::from(summary.state.tally.finishing_tasks) + rolled;
-        limit_busy(
-            &mut victims,
-            service.draining(summary.target).saturating_sub(draining),
-        );
+        let allowed = self.allowed_drains(summary, service).saturating_sub(rolled);
+        self.limit_busy(summary, &mut victims, allowed);
         self.remove_workers(summary, victims, Why::Roll);
     }
 

@@ -4,10 +4,14 @@
 //! removes the others, and fills the room below its ceiling. Draining workers are in neither count,
 //! and displaced ones only take room.
 
-use super::policy::Policy;
+use super::{
+    draining::{first_busy, to_index},
+    policy::Policy,
+};
 use crate::{
     config::Config,
     details::Reason,
+    observed::Load,
     output::Why,
     plan::Class,
     reconcile::{GroupSummary, Planner},
@@ -136,12 +140,6 @@ impl Usefulness {
     }
 }
 
-/// Keeps at most `allowed` busy workers among the victims, which are in the order of their usefulness.
-pub(crate) fn limit_busy(victims: &mut Vec<(Usefulness, ExecutorId)>, allowed: u64) {
-    let not_busy = victims.partition_point(|(usefulness, _)| *usefulness < Usefulness::Busy);
-    victims.truncate(not_busy.saturating_add(usize::try_from(allowed).unwrap_or(usize::MAX)));
-}
-
 impl Planner<'_> {
     /// Replaces SHRINK-1 and SHRINK-2 for a service. Returns `false` for any other group.
     pub(crate) fn remove_service_workers(&mut self, summary: &GroupSummary<'_>) -> bool {
@@ -173,13 +171,19 @@ impl Planner<'_> {
             return self.remove_workers(summary, victims, Why::Shrink1);
         };
         let mut victims = self.outdated_victims(summary, rollout.outdated_excess);
-        let draining = u64::from(summary.state.tally.finishing_tasks);
-        let allowed = service.draining(summary.target).saturating_sub(draining);
+        let mut allowed = self.allowed_drains(summary, service);
         // Outdated workers above the target go for the scale-in, which has no such limit.
         let tally = &summary.state.tally;
         let outdated = u64::from(tally.outdated - tally.displaced_outdated);
-        let allowed = allowed.max(outdated.saturating_sub(summary.target));
-        limit_busy(&mut victims, allowed);
+        let above_target = outdated.saturating_sub(summary.target);
+        if self.config.limits_only_rollout_drains() {
+            let end = victims.len().min(to_index(above_target));
+            let busy = victims.drain(first_busy(&victims).min(end)..end).collect();
+            self.remove_workers(summary, busy, Why::Shrink1);
+        } else {
+            allowed = allowed.max(above_target);
+        }
+        self.limit_busy(summary, &mut victims, allowed);
         self.remove_workers(summary, victims, Why::Roll);
         self.remove_updated(summary, rollout.updated_excess - rollout.yielding);
     }
@@ -212,13 +216,13 @@ impl Planner<'_> {
                 && waiting.iter().any(|other| *other != template(id));
             *usefulness != Usefulness::Refused && !makes_room
         });
-        victims.truncate(usize::try_from(count).unwrap_or(usize::MAX));
+        victims.truncate(to_index(count));
         victims
     }
 
     /// Returns the `count` least useful of the group's current workers that match `filter`. Among
-    /// equals, those with the lowest deletion cost go first, then those in the fullest zone, then
-    /// outdated ones, then those on the fullest node, then the youngest.
+    /// equals, those with the lowest deletion cost go first, then the least loaded, then those in the
+    /// fullest zone, then outdated ones, then those on the fullest node, then the youngest.
     pub(crate) fn least_useful(
         &self,
         summary: &GroupSummary<'_>,
@@ -233,7 +237,10 @@ impl Planner<'_> {
         let key = |(id, executor): (&ExecutorId, &Executor)| {
             let created_at = executor.created_at().unwrap_or(Moment::LAST);
             let usefulness = Usefulness::of(executor, self.config, self.gate.now);
-            let rank = (usefulness, executor.worker().service.view.deletion_cost);
+            let worker = executor.worker().service;
+            let load = worker.load.filter(|_| usefulness == Usefulness::Busy);
+            let load = load.unwrap_or(Load::UNKNOWN);
+            let rank = (usefulness, worker.view.deletion_cost, load);
             (rank, !executor.outdated, Reverse((created_at, *id)))
         };
         let mut ranked: Vec<_> = workers.map(key).collect();
@@ -250,8 +257,7 @@ impl Planner<'_> {
             };
             ids.into_iter().map(|id| (equals[0].0.0, id))
         });
-        let count = usize::try_from(count).unwrap_or(usize::MAX);
-        ordered.take(count).collect()
+        ordered.take(to_index(count)).collect()
     }
 
     /// Drains the victims that may have a task, and deletes the others at their known revision. A

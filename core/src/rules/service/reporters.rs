@@ -4,7 +4,7 @@
 //! whose confirmations it needs, and a new reporter invalidates every conditional delete in flight.
 
 use crate::{
-    observed::{ContainerId, Reporter, WorkReport, WorkerPod},
+    observed::{ContainerId, Load, Reporter, WorkReport, WorkerPod},
     types::{Name, Span, Time},
     work::WorkState,
 };
@@ -53,6 +53,9 @@ struct Known {
     is_drained: bool,
     /// Whether a named reporter is taken to be gone. It gets no task until its record is removed.
     is_expired: bool,
+    /// The load in the latest report.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    load: Option<Load>,
 }
 
 impl Known {
@@ -121,6 +124,7 @@ impl Reporters {
             return false;
         }
         (known.state, known.at, known.sequence) = (Some(report.state), now, sequence);
+        known.load = report.load;
         known.is_admitted = self.pod.records(reporter);
         known.has_grant = report.state == WorkState::Busy && (known.has_grant || known.is_admitted);
         if report.state == WorkState::Drained {
@@ -151,6 +155,20 @@ impl Reporters {
             let is_idle = matches!(known.state, Some(WorkState::Idle | WorkState::Drained));
             is_idle || known.is_expired || self.is_stopped(*reporter)
         })
+    }
+
+    /// Returns the total load of the busy reporters, unless none has given a number. Those that have
+    /// not count as one task.
+    pub fn load(&self) -> Option<Load> {
+        let busy = self.known.iter().filter(|(reporter, known)| {
+            known.state == Some(WorkState::Busy)
+                && !known.is_expired
+                && !self.is_stopped(**reporter)
+        });
+        let mut loads = busy.map(|(_, known)| known.load);
+        let total = loads.clone().map(|load| load.unwrap_or(Load::ONE_TASK).0);
+        let total = Load(total.fold(0, u64::saturating_add));
+        loads.any(|load| load.is_some()).then_some(total)
     }
 
     /// Returns whether no delete can be in flight that relies on `reporter` having no task.

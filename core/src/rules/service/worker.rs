@@ -7,7 +7,7 @@ use super::{policy::Policy, reporters::Reporters};
 use crate::{
     config::Config,
     input::{ContainerView, Phase},
-    observed::{PodView, RecordedState, Stopped, WorkerView},
+    observed::{Load, PodView, RecordedState, Stopped, WorkerView},
     output::Why,
     plan::Class,
     snapshot::{DeferredRequest, Executor, Lifecycle, Write},
@@ -32,6 +32,12 @@ pub(crate) struct ServiceWorker {
     pub notified_at: Option<Stamp>,
     /// Number of `busy` reports since the worker was chosen, or since the latest restart.
     pub busy_reports: u8,
+    /// The load in the latest report, if the worker was busy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub load: Option<Load>,
+    /// Whether an earlier incarnation has chosen the worker. Its pod does not record why.
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub has_inherited_drain: bool,
 }
 
 impl Executor {
@@ -52,6 +58,16 @@ impl Executor {
     /// Returns whether the pod has to leave its node (MOVE).
     pub fn is_displaced(&self) -> bool {
         self.worker().service.view.displaced
+    }
+
+    /// Returns whether the worker counts toward `max_draining`. If an earlier incarnation has chosen
+    /// it, a rollout or a move is taken to be the reason wherever it could be.
+    pub fn drains_for_rollout(&self) -> bool {
+        let Lifecycle::Draining { rule, .. } = self.lifecycle else {
+            return false;
+        };
+        let is_replaced = self.outdated || self.is_displaced();
+        rule == Why::Roll || self.worker().service.has_inherited_drain && is_replaced
     }
 
     pub fn reporters(&self) -> Option<&Reporters> {
@@ -119,6 +135,9 @@ impl Executor {
                 worker.service.busy_reports = 0;
                 (worker.service.restarted_at, worker.service.is_drained) = (Some(now), false);
             }
+        }
+        if view.recorded == RecordedState::Draining && self.counts() {
+            self.extra_mut().worker.service.has_inherited_drain = true;
         }
         // The worker has reported to an earlier incarnation.
         let is_adopted = view.recorded.has_reported() && self.is_running();

@@ -3,7 +3,7 @@
 use crate::{
     config::Config,
     input::EngineReport,
-    observed::{Reporter, Source, WorkReport},
+    observed::{Load, Reporter, Source, WorkReport},
     output::{Cause, Why},
     snapshot::{Executor, Reducer, Snapshot, Write},
     types::{ExecutorId, Group, Time},
@@ -18,6 +18,7 @@ struct Activity {
     sequence: Option<u64>,
     /// Whether the worker receives a reply.
     confirms: bool,
+    load: Option<Load>,
 }
 
 impl Snapshot {
@@ -96,6 +97,10 @@ impl Reducer<'_> {
     pub(crate) fn apply_work_report(&mut self, report: WorkReport) {
         let id = report.executor;
         let executor = self.self_reporting_executor(id);
+        if report.source == Source::Sigterm && executor.is_some() {
+            self.change(id, |_, executor| executor.lifecycle.finish_drain());
+            return;
+        }
         let Some(executor) = executor.filter(|executor| accepts_reports(executor)) else {
             return;
         };
@@ -132,6 +137,7 @@ impl Reducer<'_> {
             keep,
             sequence: report.sequence,
             confirms: true,
+            load: report.load,
         };
         self.apply_activity(id, activity);
         // A probed worker takes tasks without asking, so its silence shows nothing.
@@ -145,7 +151,7 @@ impl Reducer<'_> {
     /// SERVICE: applies the report of one program. The pod is idle if all of them are.
     fn apply_reporter(&mut self, reporter: Reporter, report: WorkReport) {
         let (id, now, config) = (report.executor, self.now, self.config);
-        let are_idle = self.change(id, |_, executor| {
+        let summary = self.change(id, |_, executor| {
             let timeout = config.self_reporting(&executor.group)?.report_timeout;
             let takes_tasks = executor.counts();
             executor.change_reporters(|reporters| {
@@ -153,10 +159,10 @@ impl Reducer<'_> {
                 if is_applied && takes_tasks {
                     reporters.expect_record(reporter);
                 }
-                is_applied.then(|| reporters.are_idle())
+                is_applied.then(|| (reporters.are_idle(), reporters.load()))
             })?
         });
-        let Some(are_idle) = are_idle.flatten() else {
+        let Some((are_idle, load)) = summary.flatten() else {
             return;
         };
         // A pool replaces a program that has a name, but only a new pod replaces any other.
@@ -167,6 +173,7 @@ impl Reducer<'_> {
             keep: are_idle.then_some(0),
             sequence: None,
             confirms: true,
+            load,
         };
         self.apply_activity(id, activity);
     }
@@ -207,6 +214,7 @@ impl Reducer<'_> {
                 keep,
                 sequence: None,
                 confirms: false,
+                load: None,
             };
             self.apply_activity(id, activity);
         }
@@ -253,6 +261,7 @@ impl Reducer<'_> {
             let extra = executor.extra_mut();
             extra.worker.reported_at = Some(now);
             extra.worker.sequence = sequence;
+            extra.worker.service.load = activity.load;
             extra.worker.confirms |= activity.confirms;
             was_idle != executor.is_idle_worker()
         });

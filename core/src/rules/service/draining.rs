@@ -1,0 +1,50 @@
+//! SERVICE: `max_draining`, which limits the busy workers that rollouts and moves drain at a time.
+
+use super::plan::Usefulness;
+use crate::{
+    details::Reason,
+    reconcile::{GroupSummary, Planner},
+    service::Service,
+    types::ExecutorId,
+};
+
+pub(super) fn to_index(count: u64) -> usize {
+    usize::try_from(count).unwrap_or(usize::MAX)
+}
+
+/// Returns the index of the first busy worker. The victims are in the order of their usefulness.
+pub(super) fn first_busy(victims: &[(Usefulness, ExecutorId)]) -> usize {
+    victims.partition_point(|(usefulness, _)| *usefulness < Usefulness::Busy)
+}
+
+impl Planner<'_> {
+    /// Returns how many more busy workers may start to drain.
+    pub(crate) fn allowed_drains(&self, summary: &GroupSummary<'_>, service: &Service) -> u64 {
+        let mut draining = u64::from(summary.state.tally.finishing_tasks);
+        if draining > 0 && self.config.limits_only_rollout_drains() {
+            let workers = self.snapshot.executors.iter().map(|(_, worker)| worker);
+            let limited =
+                workers.filter(|it| it.drains_for_rollout() && it.group == *summary.group);
+            draining = limited.count() as u64;
+        }
+        service.draining(summary.target).saturating_sub(draining)
+    }
+
+    /// Keeps at most `allowed` busy workers among the victims, and reports those that have to wait.
+    pub(crate) fn limit_busy(
+        &mut self,
+        summary: &GroupSummary<'_>,
+        victims: &mut Vec<(Usefulness, ExecutorId)>,
+        allowed: u64,
+    ) {
+        let kept = first_busy(victims).saturating_add(to_index(allowed));
+        let waiting = victims.len().saturating_sub(kept) as u64;
+        victims.truncate(kept);
+        if waiting > 0
+            && self.config.limits_only_rollout_drains()
+            && let Some(index) = self.groups.iter().position(|it| it.group == summary.group)
+        {
+            self.record_shortfall(index, Reason::MaxDraining, waiting, None);
+        }
+    }
+}
