@@ -1,7 +1,7 @@
 //! Runs simulated Fleets. `OPERATOR_SEEDS=A..B` selects other seeds. If the range has only one, its
 //! timeline is printed.
 
-use evenkeel_sim::operator::run;
+use evenkeel_sim::operator::{run, run_basic};
 use std::{collections::BTreeMap, ops::Range};
 
 const DEFAULT_SEEDS: Range<u64> = 0..60;
@@ -33,12 +33,15 @@ fn seeds_break_no_invariant() {
     assert_eq!(violations, 0);
     let is_enough = seeds.end - seeds.start >= DEFAULT_SEEDS.end;
     for what in [
+        "SIGTERM during a task",
+        "SIGTERM during several tasks",
         "busy timeout",
         "crash loop",
         "delete",
         "misdirected probe",
         "operator restart",
         "outdated delete",
+        "proxy without worker",
         "recycled program",
         "sidecar crash",
     ] {
@@ -53,21 +56,21 @@ fn seeds_break_no_invariant() {
 #[test]
 fn a_process_that_has_left_keeps_no_pod() {
     for seed in [100_551, 103_497, 202_751] {
-        assert_eq!(run(seed, false).violation, None, "seed {seed}");
+        assert_eq!(run_basic(seed).violation, None, "seed {seed}");
     }
 }
 
 /// A process's first report arrives after its container has restarted, and the operator restarts too.
 #[test]
 fn a_late_report_from_an_earlier_run_keeps_no_pod() {
-    assert_eq!(run(303_736, false).violation, None);
+    assert_eq!(run_basic(303_736).violation, None);
 }
 
 /// A stalled watch shows a pod without its Secret. The delete arrives after the next operator has
 /// granted that pod a task.
 #[test]
 fn a_late_delete_of_a_stranded_pod_ends_no_task() {
-    assert_eq!(run(1_004_807, false).violation, None);
+    assert_eq!(run_basic(1_004_807).violation, None);
 }
 
 #[test]

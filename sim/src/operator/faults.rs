@@ -52,6 +52,15 @@ impl Simulation {
         self.note(name, || format!("until {}", until.0));
     }
 
+    /// Ends the outages. A proxy works again too, because it hides whether its worker has a task.
+    pub(super) fn heal(&mut self) {
+        self.outages = Outages::default();
+        let containers = self.pods.values_mut().flat_map(|it| &mut it.containers);
+        for proxy in containers.filter(|it| self.plan.has_proxy && it.name == SIDECAR) {
+            proxy.is_broken = false;
+        }
+    }
+
     fn scale(&mut self) {
         let target = self.rng.u64(..=4);
         self.edit(target, self.desired.template);

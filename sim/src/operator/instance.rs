@@ -1,15 +1,16 @@
 //! One run of the operator. It connects the production decisions as the real operator does, and turns
 //! them into messages. Dropping it is a crash, which its messages outlive.
 
-use super::plan::{FLEET, Plan, Workers};
+use super::plan::{FLEET, GROUP, Plan, Workers};
 use evenkeel::{
     core::{
         ActionId, Controller, ExecutorId, RequestId, Revision, Span, Time,
-        input::{Checkpoint, DesiredChange, LeaseResult},
-        observed::{Input, WorkReport},
+        input::{Checkpoint, DesiredChange, DesiredGroup, LeaseResult},
+        observed::{Input, Load, WorkReport},
         operator::{
             marks::{Marks, Patch, Templates},
             probes::{self, Answer, Probes},
+            sigterm::Sigterm,
             tokens::{self, Tokens},
         },
         output::{Action, LeaseOperation, Notice, Output, Why},
@@ -33,7 +34,7 @@ pub(super) enum Message {
     Secret(ExecutorId),
     /// A probe reaches the pod that has its address by then.
     Probe(probes::Request),
-    Probed(probes::Request, Answer),
+    Probed(probes::Request, Answer, Option<Load>),
     /// A report of the program with this serial number reaches the operator.
     Report(WorkReport, u64),
     Reply(WorkReport, u64, WorkReply),
@@ -46,6 +47,9 @@ pub(super) struct Instance {
     pub outbox: Vec<Message>,
     /// The workers that were chosen for removal since the simulation last looked.
     pub chosen: Vec<ExecutorId>,
+    pub sigterm: Sigterm,
+    /// The hash of the spec's template.
+    template: u64,
     plan: Plan,
     controller: Controller,
     probes: Probes,
@@ -57,22 +61,35 @@ pub(super) struct Instance {
 }
 
 impl Instance {
-    pub fn start(now: Time, plan: &Plan, incarnation: u32, desired: DesiredChange) -> Self {
-        let mut instance = Self {
+    /// `stored` has the templates that, according to the Fleet's status, are drained by SIGTERM.
+    pub fn start(plan: &Plan, incarnation: u32, stored: BTreeSet<u64>) -> Self {
+        Self {
             incarnation,
             watch: None,
             outbox: Vec::new(),
             chosen: Vec::new(),
+            sigterm: Sigterm::new(stored),
+            template: 0,
             plan: plan.clone(),
             controller: Controller::new(plan.config(), FLEET.into()),
             probes: Probes::default(),
             marks: Marks::default(),
             tokens: Tokens::default(),
             patching: BTreeSet::new(),
-            next_poll: now,
+            next_poll: Time(0),
+        }
+    }
+
+    /// Applies the Fleet's spec.
+    pub fn apply(&mut self, now: Time, desired: &DesiredGroup) {
+        let before = std::mem::replace(&mut self.template, desired.template);
+        let [before, after] = [before, desired.template].map(|it| self.plan.declared(it));
+        self.sigterm.on_spec(Some(before), after);
+        let change = DesiredChange {
+            whole: Some([(GROUP.into(), desired.clone())].into()),
+            ..DesiredChange::default()
         };
-        instance.observe(now, Input::Desired(desired));
-        instance
+        self.observe(now, Input::Desired(change));
     }
 
     pub fn observe(&mut self, now: Time, input: Input) {
@@ -150,6 +167,12 @@ impl Instance {
 
     fn poll(&mut self, now: Time) {
         let snapshot = self.controller.snapshot().clone();
+        let templates = snapshot.executors().map(|(_, worker)| worker.template());
+        self.sigterm
+            .update(&templates.chain([self.template]).collect());
+        for report in self.sigterm.due(&snapshot) {
+            self.observe(now, report.into());
+        }
         let is_probed = self.plan.workers == Workers::Probed;
         let probes = self.probes.start(now, &snapshot, |_| is_probed);
         self.outbox.extend(probes.into_iter().map(Message::Probe));
@@ -188,10 +211,16 @@ impl Instance {
         self.tokens.finish(now, id, outcome);
     }
 
-    pub fn on_probed(&mut self, now: Time, request: &probes::Request, answer: Answer) {
+    pub fn on_probed(
+        &mut self,
+        now: Time,
+        request: &probes::Request,
+        answer: Answer,
+        load: Option<Load>,
+    ) {
         let snapshot = self.controller.snapshot();
         if let Some(report) = self.probes.finish(now, snapshot, request, answer) {
-            self.observe(now, report.into());
+            self.observe(now, report.with_load(load).into());
         }
     }
 

@@ -1,11 +1,14 @@
 //! Simulates a Fleet: the production controller with the operator's decisions about probes, pod
 //! records and tokens, on pods with several containers and programs.
 //!
-//! Two invariants use what really runs in the pods:
+//! Three invariants use what really runs in the pods:
 //!
-//! - **W1**: no pod is deleted while a program in it has a task, unless `busy_timeout` has passed.
+//! - **W1**: no pod is deleted while a program in it has a task, unless `busy_timeout` has passed
+//!   or the program finishes its tasks on SIGTERM.
 //! - **W2**: once requests succeed again, every unwanted pod without a task goes within a bound.
 //!   Crash loops and hung releases are not healed for that.
+//! - **W3**: while requests succeed, a chosen worker that finishes its tasks on SIGTERM gets that
+//!   signal within a bound, however busy it is.
 
 mod faults;
 mod instance;
@@ -31,5 +34,14 @@ pub struct RunResult {
 /// Generates a Fleet and its faults from `seed`, and runs them.
 #[must_use]
 pub fn run(seed: u64, with_timeline: bool) -> RunResult {
-    simulation::Simulation::new(seed, with_timeline).run()
+    let mut simulation = simulation::Simulation::new(seed, with_timeline);
+    // A separate generator leaves the other choices of a seed as they are in `run_basic`.
+    simulation.plan.vary(&mut fastrand::Rng::with_seed(!seed));
+    simulation.run()
+}
+
+/// Like [`run`], with workers that have one slot and no proxy, and that SIGTERM interrupts.
+#[must_use]
+pub fn run_basic(seed: u64) -> RunResult {
+    simulation::Simulation::new(seed, false).run()
 }

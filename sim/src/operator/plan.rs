@@ -7,17 +7,22 @@ use evenkeel::{
         config::SelfReporting,
         defaults,
         observed::RecordedState,
+        operator::sigterm::Declared,
         service::{Amount, Service},
     },
 };
 use fastrand::Rng;
 use serde_json::json;
+use std::ops::Range;
 
 pub(super) const FLEET: &str = "tasks";
 pub(super) const GROUP: &str = "workers";
 pub(super) const SIDECAR: &str = "sidecar";
 /// How long a worker may be silent before its `idle` expires.
 pub(super) const REPORT_TIMEOUT: Span = Span::seconds(30);
+
+/// The grace period of a pod that finishes its tasks on SIGTERM, which covers the longest task.
+const GRACE_SECONDS: u32 = 150;
 
 /// How the operator learns whether the workers are busy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,7 +67,14 @@ pub(super) struct Plan {
     pub names_main_container: bool,
     pub restarts_containers: bool,
     pub busy_timeout: Option<Span>,
+    /// How many tasks a program runs at a time.
+    pub slots: u32,
+    /// Whether the sidecar is a proxy in front of the probed port.
+    pub has_proxy: bool,
+    /// The versions of the template that finish their tasks on SIGTERM, and whose spec says so.
+    sigterm_versions: Range<u64>,
     max_unavailable: u32,
+    max_draining: Amount,
 }
 
 impl Plan {
@@ -86,7 +98,45 @@ impl Plan {
             names_main_container: rng.u8(..4) == 0 && workers != Workers::Reporting(2),
             restarts_containers: rng.u8(..4) > 0,
             busy_timeout: (rng.u8(..6) == 0).then(|| Span::seconds(rng.u64(5..90))),
+            slots: 1,
+            has_proxy: false,
+            sigterm_versions: 0..0,
             max_unavailable: rng.u32(..2),
+            max_draining: Service::default().max_draining,
+        }
+    }
+
+    /// Chooses the slots, the proxy, the releases that handle SIGTERM, and `max_draining`.
+    pub fn vary(&mut self, rng: &mut Rng) {
+        if rng.bool() {
+            self.slots = rng.u32(2..=8);
+        }
+        let may_have_proxy = self.workers == Workers::Probed
+            && self.containers.contains(&SIDECAR)
+            && self.restarts_containers;
+        self.has_proxy = may_have_proxy && rng.bool();
+        self.sigterm_versions = match rng.u8(..8) {
+            0 => 0..u64::MAX,
+            1 => rng.u64(2..4)..u64::MAX,
+            2 => 0..rng.u64(2..4),
+            _ => 0..0,
+        };
+        match rng.u8(..4) {
+            0 => self.max_draining = Amount::Count(1),
+            1 => self.max_draining = Amount::Count(u32::MAX),
+            _ => {}
+        }
+    }
+
+    pub fn handles_sigterm(&self, template: u64) -> bool {
+        self.sigterm_versions.contains(&(template / 4))
+    }
+
+    /// Returns what the spec with this template says about SIGTERM.
+    pub fn declared(&self, template: u64) -> Declared {
+        Declared {
+            template,
+            drains_on_sigterm: self.handles_sigterm(template),
         }
     }
 
@@ -95,6 +145,7 @@ impl Plan {
         let mut service = Service::default();
         service.restart_containers = self.restarts_containers;
         service.max_unavailable = Amount::Count(self.max_unavailable);
+        service.max_draining = self.max_draining;
         let mut workers = SelfReporting::new(REPORT_TIMEOUT, self.busy_timeout);
         workers.service = Some(service);
         let (mut config, mut group) = (defaults::config(), defaults::group());
@@ -138,7 +189,10 @@ impl Plan {
         let containers: Vec<_> = containers
             .map(|name| json!({"name": name, "image": "i"}))
             .collect();
-        let spec = json!({"containers": containers});
+        let mut spec = json!({"containers": containers});
+        if self.handles_sigterm(template) {
+            spec["terminationGracePeriodSeconds"] = GRACE_SECONDS.into();
+        }
         json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}).to_string()
     }
 }

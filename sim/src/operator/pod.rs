@@ -41,13 +41,13 @@ impl Container {
         }
     }
 
-    fn start(&mut self, now: Time, workers: Workers, quality: Quality, rng: &mut Rng) {
+    fn start(&mut self, now: Time, plan: &Plan, quality: Quality, rng: &mut Rng) {
         (self.exit, self.started_at) = (None, now);
-        let is_pool = matches!(workers, Workers::Pool { .. });
+        let is_pool = matches!(plan.workers, Workers::Pool { .. });
         if self.name != SIDECAR && quality == Quality::Good && !self.is_broken {
             let count = 1 + usize::from(is_pool);
             self.programs = (0..count)
-                .map(|_| Program::start(now, is_pool, rng))
+                .map(|_| Program::start(now, is_pool, plan.slots, rng))
                 .collect();
         }
     }
@@ -82,6 +82,10 @@ pub(super) struct Pod {
     pub is_deleted: bool,
     /// When a controller first chose the pod for removal.
     pub chosen_at: Option<Time>,
+    /// The latest incarnation that has chosen it, and when.
+    pub last_choice: Option<(u32, Time)>,
+    /// Whether its label says that its worker has reported or has answered a probe.
+    pub is_recorded: bool,
     /// When a program in it last had a task.
     pub busy_at: Time,
     /// The status that the API server has.
@@ -98,6 +102,8 @@ impl Pod {
             lacks_secret,
             is_deleted: false,
             chosen_at: None,
+            last_choice: None,
+            is_recorded: false,
             busy_at: Time(0),
             published: PodStatus::default(),
         }
@@ -127,7 +133,7 @@ impl Pod {
                 backoff: Span(0),
                 exit: None,
             };
-            container.start(now, plan.workers, self.quality(), rng);
+            container.start(now, plan, self.quality(), rng);
             self.containers.push(container);
         }
     }
@@ -138,7 +144,7 @@ impl Pod {
         for container in &mut self.containers {
             if plan.workers == (Workers::Pool { respawns: true }) {
                 for program in container.programs.iter_mut().filter(|it| it.has_exited) {
-                    *program = Program::start(now, true, rng);
+                    *program = Program::start(now, true, plan.slots, rng);
                 }
             }
             let programs = &container.programs;
@@ -149,13 +155,25 @@ impl Pod {
             }
             if plan.restarts_containers && container.exit.is_some_and(|(_, at)| at <= now) {
                 container.restarts += 1;
-                container.start(now, plan.workers, quality, rng);
+                container.start(now, plan, quality, rng);
             }
         }
     }
 
     /// Answers a request to the probed port. With `drains`, it is the drain request.
-    pub fn respond(&mut self, now: Time, drains: bool) -> Answer {
+    pub fn respond(&mut self, now: Time, plan: &Plan, drains: bool) -> Answer {
+        let is_down = |it: &Container| it.name == SIDECAR && it.exit.is_some();
+        match self.quality() {
+            Quality::Crashes if plan.has_proxy => return Answer::NoUpstream,
+            // Before a worker's first answer, the operator cannot distinguish the two crashes.
+            Quality::Good if plan.has_proxy && self.containers.iter().any(is_down) => {
+                return match self.is_recorded {
+                    true => Answer::NoUpstream,
+                    false => Answer::Missing,
+                };
+            }
+            _ => {}
+        }
         let mut workers = self.containers.iter().filter(|it| it.name != SIDECAR);
         if workers.any(|it| it.exit.is_none()) && self.quality() == Quality::NeverReady {
             return Answer::Missing;

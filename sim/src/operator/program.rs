@@ -2,6 +2,7 @@
 
 use evenkeel::core::{
     Span, Time,
+    observed::Load,
     operator::probes::Answer,
     work::{WorkReply, WorkState},
 };
@@ -25,13 +26,14 @@ pub(super) struct Program {
     is_admitted: bool,
     /// The sequence number of the report that asks for the next task.
     asking: Option<u64>,
-    busy_until: Time,
+    /// When the task in each slot ends.
+    slots: Vec<Time>,
     listens_at: Time,
     next_step: Time,
 }
 
 impl Program {
-    pub fn start(now: Time, is_named: bool, rng: &mut Rng) -> Self {
+    pub fn start(now: Time, is_named: bool, slots: u32, rng: &mut Rng) -> Self {
         let listens_at = now.after(Span(rng.u64(..8000)));
         Self {
             serial: rng.u64(..),
@@ -40,23 +42,37 @@ impl Program {
             has_exited: false,
             is_stopping: false,
             goes_ahead: !is_named && rng.bool(),
-            is_single_threaded: rng.bool(),
+            is_single_threaded: rng.bool() && slots == 1,
             exits_when_drained: rng.bool(),
             is_admitted: false,
             asking: None,
-            busy_until: Time(0),
+            slots: vec![Time(0); slots as usize],
             listens_at,
             next_step: listens_at,
         }
     }
 
     pub fn has_task(&self, now: Time) -> bool {
-        now < self.busy_until
+        self.tasks(now) > 0
+    }
+
+    pub fn tasks(&self, now: Time) -> u32 {
+        self.slots.iter().map(|end| u32::from(now < *end)).sum()
+    }
+
+    /// Returns the load to report. Only a program with several slots has one.
+    pub fn load(&self, now: Time) -> Option<Load> {
+        (self.slots.len() > 1).then(|| Load::of_tasks(self.tasks(now)))
+    }
+
+    fn wants_task(&self, now: Time, rng: &mut Rng) -> bool {
+        !self.is_stopping && self.slots.iter().any(|end| *end <= now) && rng.bool()
     }
 
     fn take_task(&mut self, now: Time, rng: &mut Rng) {
         let longest = if rng.bool() { 5000 } else { 120_000 };
-        self.busy_until = now.after(Span(rng.u64(1..longest)));
+        let slot = self.slots.iter_mut().min().expect("a slot");
+        *slot = now.after(Span(rng.u64(1..longest)));
     }
 
     fn is_due(&mut self, now: Time, rng: &mut Rng) -> bool {
@@ -77,14 +93,14 @@ impl Program {
             self.take_task(now, rng);
         }
         self.sequence += 1;
-        if self.has_task(now) {
+        if self.wants_task(now, rng) {
+            self.asking = Some(self.sequence);
+            Some(WorkState::Busy)
+        } else if self.has_task(now) {
             (!self.is_single_threaded).then_some(WorkState::Busy)
         } else if self.is_stopping {
             self.has_exited = self.exits_when_drained && !self.is_named;
             Some(WorkState::Drained)
-        } else if rng.bool() {
-            self.asking = Some(self.sequence);
-            Some(WorkState::Busy)
         } else {
             Some(WorkState::Idle)
         }
@@ -114,13 +130,13 @@ impl Program {
 
     /// Advances a probed program, which takes tasks without asking.
     pub fn step_unasked(&mut self, now: Time, rng: &mut Rng) {
-        if !self.is_due(now, rng) || self.has_task(now) {
+        if !self.is_due(now, rng) {
             return;
         }
-        if self.is_stopping {
-            self.has_exited = self.exits_when_drained;
-        } else if rng.bool() {
+        if self.wants_task(now, rng) {
             self.take_task(now, rng);
+        } else if self.is_stopping && !self.has_task(now) {
+            self.has_exited = self.exits_when_drained;
         }
     }
 

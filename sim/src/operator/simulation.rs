@@ -4,7 +4,7 @@ use super::{
     RunResult,
     faults::Outages,
     instance::{Instance, Message},
-    plan::{FLEET, GROUP, Plan, Quality, Workers},
+    plan::{FLEET, Plan, Quality, Workers},
     pod::Pod,
 };
 use crate::invariants::Violation;
@@ -12,8 +12,8 @@ use evenkeel::{
     api::labels,
     core::{
         ExecutorId, Span, Time,
-        input::{DesiredChange, DesiredGroup, Failure},
-        observed::{Input, Outcome, Reporter, Source, WatchEvent, WorkReport},
+        input::{DesiredGroup, Failure},
+        observed::{Input, Outcome, RecordedState, Reporter, Source, WatchEvent, WorkReport},
         operator::{
             marks::Patch,
             probes::{self, Answer, Drain},
@@ -25,7 +25,7 @@ use evenkeel::{
     port::{ListParams, Request},
 };
 use fastrand::Rng;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 const TICK: Span = Span(500);
 /// When the faults stop, and the last edit is made.
@@ -34,6 +34,10 @@ const HEALS_AT: Time = Time(300_000);
 const REMOVAL_BOUND: Span = Span::seconds(180);
 /// W2: by when the Fleet must have exactly the pods that it wants.
 const CONVERGES_BY: Time = Time(1_200_000);
+/// W3: how long a chosen worker may wait for SIGTERM.
+const SIGTERM_BOUND: Span = Span::seconds(15);
+/// W3: how long an outage of the API server can delay a delete after its end.
+const RECOVERY_BOUND: Span = Span::seconds(70);
 
 pub(super) struct Simulation {
     pub now: Time,
@@ -46,6 +50,10 @@ pub(super) struct Simulation {
     /// The API server. The pods above take the place of its scheduler and kubelets.
     world: World,
     incarnations: u32,
+    /// The Fleet's status, as far as a new operator needs it.
+    sigterm_templates: BTreeSet<u64>,
+    /// When the operator's requests have recovered from the latest outage.
+    recovers_at: Time,
     /// By arrival and then by the order of sending, each with the incarnation that it belongs to.
     messages: BTreeMap<(Time, u64), (u32, Message)>,
     sent: u64,
@@ -88,6 +96,8 @@ impl Simulation {
             outages: Outages::default(),
             world,
             incarnations: 0,
+            sigterm_templates: BTreeSet::new(),
+            recovers_at: Time(0),
             messages: BTreeMap::new(),
             sent: 0,
             has_timeline,
@@ -104,7 +114,7 @@ impl Simulation {
             if self.now < HEALS_AT {
                 self.maybe_inject_fault();
             } else if self.now == HEALS_AT {
-                self.outages = Outages::default();
+                self.heal();
                 match self.rng.bool() {
                     true => self.edit(0, self.desired.template),
                     false => self.release(Quality::Good),
@@ -113,6 +123,7 @@ impl Simulation {
             self.run_pods();
             self.run_operator();
             self.check_removals();
+            self.check_signals();
         }
         self.result
     }
@@ -134,13 +145,8 @@ impl Simulation {
                 Quality::of(template)
             )
         });
-        self.observe(self.incarnations, Input::Desired(self.desired_change()));
-    }
-
-    fn desired_change(&self) -> DesiredChange {
-        DesiredChange {
-            whole: Some([(GROUP.into(), self.desired.clone())].into()),
-            ..DesiredChange::default()
+        if let Some(instance) = &mut self.instance {
+            instance.apply(self.now, &self.desired);
         }
     }
 
@@ -164,8 +170,11 @@ impl Simulation {
         self.pods.retain(|id, pod| {
             let (name, rng) = (id.pod_name(FLEET), &mut self.rng);
             if pod.is_deleted {
-                let _ = self.world.delete_by_force(&name);
-                return false;
+                if !self.plan.handles_sigterm(pod.template) || !pod.has_task(now) {
+                    let _ = self.world.delete_by_force(&name);
+                    return false;
+                }
+                pod.programs().for_each(|it| it.is_stopping = true);
             }
             if pod.address.is_none() && !pod.lacks_secret && rng.u8(..4) == 0 {
                 pod.start(now, &self.plan, free.pop().expect("a free address"), rng);
@@ -179,7 +188,8 @@ impl Simulation {
                         let source =
                             Source::Reporter(Reporter::new(container.name, name.as_deref()));
                         let report = WorkReport::new(*id, state, Some(program.sequence));
-                        reports.push(Message::Report(report.with_source(source), program.serial));
+                        let report = report.with_source(source).with_load(program.load(now));
+                        reports.push(Message::Report(report, program.serial));
                     }
                 }
             }
@@ -204,8 +214,9 @@ impl Simulation {
         let now = self.now;
         if self.instance.is_none() && now >= self.outages.operator {
             self.incarnations += 1;
-            let desired = self.desired_change();
-            self.instance = Some(Instance::start(now, &self.plan, self.incarnations, desired));
+            let stored = self.sigterm_templates.clone();
+            let instance = Instance::start(&self.plan, self.incarnations, stored);
+            self.instance.insert(instance).apply(now, &self.desired);
         }
         while let Some(entry) = self.messages.first_entry().filter(|it| it.key().0 <= now) {
             let (incarnation, message) = entry.remove();
@@ -224,9 +235,12 @@ impl Simulation {
             instance.observe(now, Input::Watched { request, event });
         }
         instance.tick(now);
+        self.sigterm_templates
+            .clone_from(&instance.sigterm.templates);
         for id in instance.chosen.drain(..) {
             if let Some(pod) = self.pods.get_mut(&id) {
                 pod.chosen_at.get_or_insert(now);
+                pod.last_choice = Some((instance.incarnation, now));
             }
         }
         for message in std::mem::take(&mut instance.outbox) {
@@ -297,9 +311,9 @@ impl Simulation {
                 }
             }
             Message::Probe(request) => self.probe(incarnation, request),
-            Message::Probed(request, answer) => {
+            Message::Probed(request, answer, load) => {
                 if let Some(instance) = self.instance(incarnation) {
-                    instance.on_probed(now, &request, answer);
+                    instance.on_probed(now, &request, answer, load);
                 }
             }
             Message::Report(..) | Message::Reply(..) if self.is_lost() => {}
@@ -371,7 +385,10 @@ impl Simulation {
             .labels
             .extend(state.map(|it| (labels::STATE.to_owned(), Some(it))));
         change.annotations = labels::reporter_annotations(patch.reporters.as_ref());
-        let _ = self.world.api(FLEET).patch(&name, &change);
+        let is_written = self.world.api(FLEET).patch(&name, &change).is_ok();
+        if let Some(pod) = self.pods.get_mut(&patch.executor) {
+            pod.is_recorded |= is_written && patch.state.is_some_and(RecordedState::has_reported);
+        }
     }
 
     fn create_secret(&mut self, id: ExecutorId) -> tokens::Outcome {
@@ -389,6 +406,10 @@ impl Simulation {
 
     /// Lets the pod that has the request's address respond, which may be another one than was meant.
     fn probe(&mut self, incarnation: u32, mut request: probes::Request) {
+        let template = self.pods.get(&request.executor).map(|pod| pod.template);
+        if request.drain == Drain::Due && template.is_some_and(|it| self.plan.handles_sigterm(it)) {
+            request.drain = Drain::Unsupported;
+        }
         let (now, is_lost, drains) = (self.now, self.is_lost(), request.drain == Drain::Due);
         let address = Some(&*request.target.address);
         let mut pods = self.pods.iter_mut();
@@ -398,7 +419,13 @@ impl Simulation {
             .is_some_and(|(id, _)| **id != request.executor);
         // Before a drain request, the operator reads the pod's address from the API server.
         let reached = reached.filter(|_| !drains || !is_misdirected);
-        let answer = reached.map_or(Answer::Missing, |(_, pod)| pod.respond(now, drains));
+        let (answer, load) = reached.map_or((Answer::Missing, None), |(_, pod)| {
+            let answer = pod.respond(now, &self.plan, drains);
+            (answer, pod.programs().find_map(|it| it.load(now)))
+        });
+        if answer == Answer::NoUpstream {
+            self.note("proxy without worker", String::new);
+        }
         if is_misdirected {
             self.note("misdirected probe", String::new);
         }
@@ -412,7 +439,8 @@ impl Simulation {
             request.drain = Drain::Accepted;
             self.send(incarnation, Message::Probe(request));
         } else {
-            self.send(incarnation, Message::Probed(request, answer));
+            let load = load.filter(|_| answer == Answer::Busy);
+            self.send(incarnation, Message::Probed(request, answer, load));
         }
     }
 
@@ -433,7 +461,12 @@ impl Simulation {
         pod.is_deleted = true;
         let deadline = pod.chosen_at.zip(self.plan.busy_timeout);
         let has_timed_out = deadline.is_some_and(|(at, timeout)| self.now >= at.after(timeout));
+        let has_several = pod.programs().any(|it| it.tasks(self.now) > 1);
         match pod.has_task(self.now) {
+            true if self.plan.handles_sigterm(pod.template) => match has_several {
+                true => self.note("SIGTERM during several tasks", String::new),
+                false => self.note("SIGTERM during a task", String::new),
+            },
             true if has_timed_out => self.note("busy timeout", String::new),
             true => self.violate(
                 "W1",
@@ -448,6 +481,33 @@ impl Simulation {
         self.now >= HEALS_AT
             && self.pods.len() as u64 == self.desired.target
             && self.pods.values().all(is_wanted)
+    }
+
+    /// Checks W3.
+    fn check_signals(&mut self) {
+        let outages = &self.outages;
+        let outage_ends = [
+            outages.failing_writes,
+            outages.slow_writes,
+            outages.stalled_watch,
+        ];
+        if outage_ends.into_iter().any(|end| self.now < end) {
+            self.recovers_at = self.now.after(RECOVERY_BOUND);
+        }
+        let incarnation = self.instance.as_ref().map(|it| it.incarnation);
+        let is_overdue = |pod: &Pod| {
+            let choice = pod.last_choice.filter(|(by, _)| Some(*by) == incarnation);
+            let deadline = choice.map(|(_, at)| at.after(SIGTERM_BOUND).max(self.recovers_at));
+            self.plan.handles_sigterm(pod.template)
+                && !pod.is_deleted
+                && deadline.is_some_and(|deadline| self.now > deadline)
+        };
+        if let Some((id, _)) = self.pods.iter().find(|(_, pod)| is_overdue(pod)) {
+            self.violate(
+                "W3",
+                format!("pod {id} was chosen, but has not got SIGTERM"),
+            );
+        }
     }
 
     /// Checks W2.

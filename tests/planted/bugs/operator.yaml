@@ -1,4 +1,4 @@
-# Bugs planted in what the operator knows about its workers. `operator-W1` and `operator-W2` are the invariants of its simulation.
+# Bugs planted in what the operator knows about its workers. `operator-W1` to `operator-W3` are the invariants of its simulation.
 
 address-is-stored-once:
   rule: SERVICE
@@ -62,3 +62,39 @@ task-before-reporter-record:
     - file: core/src/rules/work/reports.rs
       text: Some((all, one)) => !all.may_work(one),
       becomes: Some((all, one)) => !all.may_work(one) && !PLANTED,
+
+sigterm-is-not-sent:
+  rule: SERVICE
+  what: a worker that is drained by SIGTERM keeps taking tasks until it is idle
+  found-by: [operator-W3]
+  edits:
+    - file: core/src/operator/sigterm.rs
+      text: self.covers(worker) && worker
+      becomes: "!PLANTED && self.covers(worker) && worker"
+
+sigterm-for-every-release:
+  rule: SERVICE
+  what: the release that adds a signal handler makes the operator signal the workers that have none
+  found-by: [operator-W1]
+  edits:
+    - file: core/src/operator/sigterm.rs
+      text: before.template == after.template &&
+      becomes: (PLANTED || before.template == after.template) &&
+
+crash-behind-proxy-stays:
+  rule: SERVICE
+  what: a worker that crashes at every start stays while its proxy responds
+  found-by: [operator-W2]
+  edits:
+    - file: core/src/operator/probes.rs
+      text: has_exited || crashes_at_start ||
+      becomes: has_exited || crashes_at_start && !PLANTED ||
+
+proxy-crash-ends-worker:
+  rule: SERVICE
+  what: a busy worker is deleted because its proxy crashes
+  found-by: [operator-W1]
+  edits:
+    - file: core/src/operator/probes.rs
+      text: let crashes_at_start = !has_answered(state)
+      becomes: let crashes_at_start = (PLANTED || !has_answered(state))
