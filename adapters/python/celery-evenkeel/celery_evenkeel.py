@@ -76,10 +76,11 @@ class _Driver:
         self._problem: str | None = None
         self.is_reachable = True
 
-    def send(self, state: str, sequence: int) -> str:
+    def send(self, state: str, sequence: int, tasks: int) -> str:
         """Sends a report. Returns `continue`, `stop`, or `wait` if there is no decision."""
         url = f"{self._url}?state={state}&seq={sequence}"
-        request = urllib.request.Request(url, method="POST", headers=self._headers)  # noqa: S310
+        headers = self._headers | {"Evenkeel-Tasks": str(tasks)}
+        request = urllib.request.Request(url, method="POST", headers=headers)  # noqa: S310
         reply, problem = "wait", None
         try:
             with self._opener.open(request, timeout=REQUEST_TIMEOUT) as response:
@@ -100,9 +101,9 @@ class _Driver:
 class _Reporter:
     """Reports the worker's state, from the consumer's thread and from a thread of its own."""
 
-    def __init__(self, has_work: Callable[[], bool]) -> None:
+    def __init__(self, count_tasks: Callable[[], int]) -> None:
         self._driver = _Driver()
-        self._has_work = has_work
+        self._count_tasks = count_tasks
         # Unlike a counter, the wall clock keeps increasing if the worker or its node restarts. It is read only once, because it
         # can be set back.
         self._sequence_offset = time.time_ns() - time.monotonic_ns()
@@ -140,14 +141,14 @@ class _Reporter:
             time.sleep(2 * POLL_INTERVAL)
 
     def _state(self) -> str:
-        return "busy" if self.is_stopping or time.monotonic() < self._busy_until or self._has_work() else "idle"
+        return "busy" if self.is_stopping or time.monotonic() < self._busy_until or self._count_tasks() else "idle"
 
     def _report(self, state: str | None = None) -> str:
         with self._lock:
             state = self._last_state = state or self._state()
             self._last_sent_at = time.monotonic()
             sequence = self._sequence_offset + time.monotonic_ns()
-        reply = self._driver.send(state, sequence)
+        reply = self._driver.send(state, sequence, max(self._count_tasks(), int(state == "busy")))
         if reply == "stop" and not self.is_stopping:
             logger.warning("Evenkeel: this worker was chosen for removal; it finishes its running tasks and exits")
             self.is_stopping = True
@@ -171,7 +172,11 @@ class _Pool:
         consumer.on_close = partial(self._keep_running_jobs, consumer.on_close)
 
     def has_work(self) -> bool:
-        return bool(worker_state.active_requests or self._jobs() or self._local_tasks)
+        return self.count_tasks() > 0
+
+    def count_tasks(self) -> int:
+        # A task can be in several of these collections.
+        return max(len(worker_state.active_requests), len(self._jobs()), len(self._local_tasks))
 
     def has_local_tasks(self) -> bool:
         return bool(self._local_tasks)
@@ -251,7 +256,7 @@ class _ReportingStep(bootsteps.StartStopStep):  # type: ignore[misc]
         super().__init__(consumer, **options)
         self._consumer = consumer
         self._pool = _Pool(consumer)
-        self._reporter = _Reporter(self._pool.has_work)
+        self._reporter = _Reporter(self._pool.count_tasks)
         self._backlog = _Backlog(consumer, lambda: self._reporter.is_stopping)
         self._is_connected = False
         self._is_drain_scheduled = False

@@ -20,6 +20,8 @@ class ScriptedDriver(ThreadingHTTPServer):
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), Handler)
         self.reports: list[tuple[int, str]] = []
+        #: The number of tasks in the latest report, if it had one.
+        self.tasks: str | None = None
         self.reply: Callable[[str], str | int] = lambda state: "continue"
         self._tls: ssl.SSLContext | None = None
         threading.Thread(target=self.serve_forever, args=(0.1,), daemon=True).start()
@@ -66,6 +68,7 @@ class Handler(BaseHTTPRequestHandler):
         query = parse_qs(url.query)
         assert (url.path, self.headers["Authorization"]) == ("/prefix/v1/executors/1-7/work", "Bearer canary")
         reply = self.server.reply(query["state"][0])
+        self.server.tasks = self.headers["Evenkeel-Tasks"]
         self.server.reports.append((int(query["seq"][0]), query["state"][0]))
         self.send_response(reply if isinstance(reply, int) else 200)
         self.end_headers()

@@ -38,8 +38,8 @@ class Worker:
 
         self.task = task
 
-    def start(self):
-        worker = start_worker(self.app, pool="threads", perform_ping_check=False, shutdown_timeout=TIMEOUT)
+    def start(self, concurrency=1):
+        worker = start_worker(self.app, concurrency, pool="threads", perform_ping_check=False, shutdown_timeout=TIMEOUT)
         self.controller = self.stack.enter_context(worker)
         self.stack.callback(self.proceed.set)
         signals.task_received.connect(self.on_received, sender=self.controller.consumer)
@@ -94,6 +94,15 @@ def test_chosen_worker_finishes_running_and_prefetched_tasks_before_it_confirms(
     until(lambda: "drained" in driver.states())
     assert worker.started == ["running", "prefetched"]
     until(lambda: worker.queued() == 1)
+
+
+def test_reports_have_the_number_of_running_tasks(driver, worker):
+    worker.start(concurrency=3)
+    for name in "abc":
+        worker.task.delay(name)
+    until(lambda: driver.tasks == "3")
+    worker.proceed.set()
+    until(lambda: driver.tasks == "0")
 
 
 def test_refused_task_goes_back_to_the_queue(driver, worker):
@@ -204,9 +213,9 @@ def test_cold_shutdown_ends_the_reports(driver, worker):
 
 
 def test_sequence_keeps_increasing_when_the_node_restarts(driver, monkeypatch):
-    celery_evenkeel._Reporter(has_work=lambda: True).report_if_due()
+    celery_evenkeel._Reporter(count_tasks=lambda: 1).report_if_due()
     monkeypatch.setattr(celery_evenkeel.time, "monotonic_ns", lambda: 1)
-    celery_evenkeel._Reporter(has_work=lambda: False).report_if_due()
+    celery_evenkeel._Reporter(count_tasks=lambda: 0).report_if_due()
     assert driver.states() == ["busy", "idle"]
 
 
@@ -239,10 +248,10 @@ def test_report_over_https_needs_the_drivers_ca(driver, monkeypatch, tmp_path, v
     monkeypatch.setenv("EVENKEEL_URL", driver.environment()["EVENKEEL_URL"])
     if variable:
         monkeypatch.setenv(variable, str(ca) if variable.endswith("FILE") else ca.read_text())
-    assert celery_evenkeel._Driver().send("idle", 1) == ("continue" if variable else "wait")
+    assert celery_evenkeel._Driver().send("idle", 1, 0) == ("continue" if variable else "wait")
 
 
 def test_report_over_https_checks_the_host_name(driver, monkeypatch, tmp_path):
     monkeypatch.setenv("EVENKEEL_CA_PEM", driver.use_tls(tmp_path, name="DNS:another.example").read_text())
     monkeypatch.setenv("EVENKEEL_URL", driver.environment()["EVENKEEL_URL"])
-    assert (celery_evenkeel._Driver().send("idle", 1), driver.reports) == ("wait", [])
+    assert (celery_evenkeel._Driver().send("idle", 1, 0), driver.reports) == ("wait", [])
