@@ -4,6 +4,8 @@ kind: Fleet
 metadata:
   name: tasks
 spec:
+  protectBusy: true
+  roll: {maxDraining: none}
   template:
     spec:
       containers:

@@ -7,7 +7,9 @@ metadata:
 spec:
   replicas: 2
   surviveDrains: true
+  protectBusy: true
   busyTimeout: 10m
+  roll: {maxDraining: none}
   probe:
     port: 5555
     path: /status

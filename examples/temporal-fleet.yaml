@@ -8,16 +8,20 @@ metadata:
 spec:
   replicas: 2
   surviveDrains: true
-  # The SDK has no drain request, so a chosen worker takes further activities until a poll finds it idle.
-  busyTimeout: 10m
+  protectBusy: true
+  # On SIGTERM, worker.py takes no more activities and finishes those that run.
+  drainBy: SIGTERM
+  roll: {maxDraining: none}
   probe:
     port: 9000
     path: /metrics
     metric: temporal_worker_task_slots_used{worker_type="ActivityWorker"}
   template:
     spec:
-      # Python as the first process would ignore SIGTERM, and take activities throughout its grace period.
-      terminationGracePeriodSeconds: 1
+      # This must cover the longest activity.
+      terminationGracePeriodSeconds: 3600
+      # As the first process of its container, a worker would ignore a SIGTERM that arrives while it starts.
+      shareProcessNamespace: true
       containers:
       - name: worker
         image: python:3.12-slim
@@ -35,6 +39,7 @@ metadata:
 data:
   worker.py: |
     import asyncio
+    import signal
     import socket
     from datetime import timedelta
 
@@ -61,7 +66,12 @@ data:
     async def main() -> None:
         metrics = PrometheusConfig(bind_address="0.0.0.0:9000")
         client = await Client.connect("temporal:7233", runtime=Runtime(telemetry=TelemetryConfig(metrics=metrics)))
-        await Worker(client, task_queue="renders", workflows=[Render], activities=[render]).run()
+        stop = asyncio.Event()
+        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stop.set)
+        # Without this timeout, the shutdown would cancel the running activities.
+        grace = timedelta(hours=1)
+        async with Worker(client, task_queue="renders", workflows=[Render], activities=[render], graceful_shutdown_timeout=grace):
+            await stop.wait()
 
 
     if __name__ == "__main__":

@@ -6,7 +6,8 @@ imagePullSecrets: []
 # With 2, a standby takes over within about a second after the leader stops, and within 15 seconds after it is lost.
 replicas: 1
 
-# Whether to run the Fleets of all other namespaces, instead of those in the release's own.
+# Whether to run the Fleets of all other namespaces, instead of those in the release's own. Prefer this, in a namespace that only
+# administrators can write to: any user who can create pods in the operator's namespace gains the operator's permissions.
 allNamespaces: false
 
 # Whether to install the Fleet resource, its admission policy and its roles for users. Set it to false in every release but the first.
@@ -17,7 +18,8 @@ clusterResources: true
 # owner can block the drain of a node. Before you turn this off again, remove the field from all Fleets.
 surviveDrains: false
 
-# Whether Fleets may set workloadRef. The operator may then read and scale the Deployments of the namespaces that it serves.
+# Whether Fleets may set workloadRef. The operator may then read and scale the Deployments of the namespaces that it serves, and
+# list their HorizontalPodAutoscalers.
 workloadRef: false
 
 # The names of the Secrets from which the headers of probes may take their values, in any namespace that the operator serves.

@@ -2,6 +2,7 @@
 
 use crate::{
     client::resource::ResourceArgs, complete, hire, log, manage::args as manage, operator, stdio,
+    wait,
 };
 use clap::{
     Args, Parser, Subcommand, ValueEnum,
@@ -105,6 +106,10 @@ Examples:
 With `cluster: kube`, one pod of each group is also submitted as a server-side
 dry run. No pod is created. Rejections are printed as warnings and do not
 affect the exit status.
+
+The file may also be a manifest with Fleet resources. For a Fleet with a
+workloadRef, the command warns about what its takeover would break, both in the
+file and in the cluster.
 
 Exit status:
   0    the file is valid, possibly with warnings
@@ -337,6 +342,9 @@ pub enum Command {
     /// Run the Fleet resources of a Kubernetes cluster
     #[command(after_help = operator::HELP)]
     Operator(operator::Args),
+    /// Wait for the latest release of a Fleet resource, and fail if it is bad
+    #[command(after_help = wait::HELP)]
+    Wait(wait::Args),
     /// Print the CustomResourceDefinition of the Fleet resource
     #[command(after_help = operator::CRD_HELP)]
     Crd,

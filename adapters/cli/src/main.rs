@@ -19,6 +19,7 @@ mod run;
 mod runtime;
 mod show;
 mod validate;
+mod wait;
 
 use args::{Cli, Command};
 use clap::Parser;
@@ -50,6 +51,7 @@ fn main() -> ExitCode {
         Command::Logs(args) => manage::logs(&args),
         Command::Hire(args) => hire::hire(&args),
         Command::Operator(args) => operator::operator(&args),
+        Command::Wait(args) => wait::wait(&args),
         Command::Crd => Ok(operator::crd()),
         Command::Completions(args) => Ok(complete::script(args.shell)),
     };

@@ -324,11 +324,18 @@ fn the_runbook_explains_each_reason_of_a_fleet_condition() {
         "operator/src/status.rs",
         "operator/src/drains/mod.rs",
         "operator/src/drains/protection.rs",
+        "operator/src/old_release.rs",
+        "operator/src/workload/conflicts.rs",
         "operator/src/workload/mod.rs",
         "operator/src/workload/status.rs",
     ];
-    // These are the values of a condition's status, and the type and the reasons of Events.
+    // These are the values of a condition's status, the type and the reasons of Events, and the
+    // names in Kubernetes' objects.
     let others = [
+        "Deployment",
+        "HorizontalPodAutoscaler",
+        "Recreate",
+        "ScaledObject",
         "True",
         "False",
         "Normal",

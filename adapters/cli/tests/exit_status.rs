@@ -46,6 +46,8 @@ const CASES: &str = "
 2 crd extra
 2 operator --kubeconfig missing
 3 operator --kubeconfig kubeconfig
+2 wait tasks --timeout soon
+3 wait tasks --kubeconfig kubeconfig
 0 status demo
 2 status demo --format yaml
 3 status absent
@@ -160,6 +162,9 @@ fn help_lists_exactly_the_statuses_that_each_command_returns() {
     }
     for status in resource::statuses_of_ended_operators() {
         observe("operator", status);
+    }
+    for status in resource::statuses_of_waits() {
+        observe("wait", status);
     }
     assert_eq!(observed, documented(&machine));
 }

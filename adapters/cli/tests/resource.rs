@@ -1,30 +1,19 @@
 //! The commands for the Fleet resource that need no cluster.
 
 use crate::{
-    kit::{Run, SOON},
+    kit::{Run, SOON, run_in, run_with_input},
     server,
 };
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use std::{
     fs,
-    io::Write,
-    process::{Command, Stdio},
     sync::atomic::{AtomicBool, Ordering::SeqCst},
 };
 
 /// Runs the command, and returns its exit code, standard output and standard error.
 fn evenkeel(arguments: &str, input: &str) -> (i32, String, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
-    command.args(arguments.split(' ')).stdin(Stdio::piped());
-    let child = command.stdout(Stdio::piped()).stderr(Stdio::piped());
-    let mut child = child.spawn().expect("the command starts");
-    let stdin = child.stdin.as_mut().expect("a pipe");
-    stdin.write_all(input.as_bytes()).expect("input is written");
-    let output = child.wait_with_output().expect("the command ends");
-    let text = |bytes| String::from_utf8(bytes).expect("text");
-    let code = output.status.code().expect("an exit code");
-    (code, text(output.stdout), text(output.stderr))
+    run_with_input(&arguments.split(' ').collect::<Vec<_>>(), input)
 }
 
 /// Runs two operators against a mock server, and returns their exit statuses. Another holder takes
@@ -70,6 +59,36 @@ pub fn statuses_of_ended_operators() -> [i32; 2] {
     statuses
 }
 
+/// Runs a command against a mock cluster that has `objects`, each under the end of its path.
+fn with_cluster(objects: Value, arguments: &str, input: &str) -> (i32, String, String) {
+    let address = server::serve(move |request, _| {
+        let path = request.split([' ', '?']).nth(1).unwrap_or_default();
+        let mut all = objects.as_object().into_iter().flatten();
+        match all.find(|(suffix, _)| path.ends_with(*suffix)) {
+            Some((_, object)) => (200, String::new(), object.to_string()),
+            None => (404, String::new(), json!({"kind": "Status"}).to_string()),
+        }
+    });
+    let dir = tempfile::tempdir().expect("a directory");
+    fs::write(dir.path().join("config"), server::kubeconfig(address)).expect("written");
+    let arguments = arguments.split(' ').chain(["--kubeconfig", "config"]);
+    run_in(dir.path(), &arguments.collect::<Vec<_>>(), input)
+}
+
+/// Waits for a Fleet that is ready, for one that is not, and for one that does not exist.
+pub fn statuses_of_waits() -> [i32; 3] {
+    let fleet = |is_ready| {
+        let status =
+            json!({"observedGeneration": 1, "conditions": [{"type": "Ready", "status": is_ready}]});
+        json!({"metadata": {"generation": 1}, "spec": {}, "status": status})
+    };
+    let objects = json!({"/fleets/good": fleet("True"), "/fleets/bad": fleet("False")});
+    let wait = |name| with_cluster(objects.clone(), &format!("wait {name} --timeout 1s"), "").0;
+    let statuses = ["good", "bad", "absent"].map(wait);
+    assert_eq!(statuses, [0, 1, 3]);
+    statuses
+}
+
 const DEPLOYMENT: &str = "
 apiVersion: apps/v1
 kind: Deployment
@@ -99,7 +118,8 @@ fn deployment_is_imported_as_a_fleet() {
         "apiVersion": "evenkeel.dev/v1alpha1",
         "kind": "Fleet",
         "metadata": {"name": "tasks", "namespace": "shop"},
-        "spec": {"replicas": 8, "roll": {"maxSurge": 2, "maxUnavailable": 0}, "template": template},
+        "spec": {"replicas": 8, "protectBusy": true, "template": template,
+            "roll": {"maxSurge": 2, "maxUnavailable": 0, "maxDraining": "none"}},
     });
     assert_eq!(evenkeel::file::from_yaml::<Value>(&text, ""), Ok(expected));
 }
@@ -132,7 +152,8 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: tasks}, max
     let labels = json!({"team": "shop", "version": "1.10"});
     let metadata = json!({"name": "tasks", "labels": labels, "annotations": {"owner": "yes"}});
     assert_eq!(fleet["metadata"], metadata);
-    let spec = json!({"minReadySeconds": 20, "roll": {"maxSurge": "50%", "maxUnavailable": "25%"},
+    let spec = json!({"minReadySeconds": 20, "protectBusy": true,
+        "roll": {"maxSurge": "50%", "maxUnavailable": "25%", "maxDraining": "none"},
         "template": {"spec": {"containers": [{"name": "worker", "image": "worker:1"}]}}});
     assert_eq!(fleet["spec"], spec);
     let target = json!({"apiVersion": "evenkeel.dev/v1alpha1", "kind": "Fleet", "name": "tasks"});
@@ -203,6 +224,7 @@ spec:
   workloadRef: {kind: Deployment, name: web}
   templatePatch: {spec: {}}
   probe: {port: http}
+  drainBy: SIGTERM
 ";
     let (code, _, errors) = evenkeel("validate -", valid);
     assert_eq!((code, &*errors), (0, ""));
@@ -259,6 +281,88 @@ kind: Fleet
 metadata: {name: tasks}
 spec: {workloadRef: {name: tasks}}
 ";
+
+#[test]
+fn validate_warns_if_workers_cannot_finish_their_tasks_and_stop() {
+    let pod = "containers: [{name: worker, image: 'worker:1'}]";
+    let grace = "terminationGracePeriodSeconds: 600,";
+    for (fields, pod_fields, warning) in [
+        ("probe: {port: 80}", "", "nothing stops a probed worker"),
+        ("probe: {port: 80}, busyTimeout: 1m", "", "nothing stops"),
+        ("probe: {port: 80, drain: {path: /}}", "", ""),
+        ("probe: {port: 80}, drainBy: SIGTERM", grace, ""),
+        ("drainBy: SIGTERM", "", "default grace period"),
+        ("drainBy: SIGTERM, busyTimeout: 1h", grace, "has no effect"),
+    ] {
+        let spec = format!("{fields}, template: {{spec: {{{pod_fields} {pod}}}}}");
+        let fleet = FLEET.replace("workloadRef: {name: tasks}", &spec);
+        let (code, _, errors) = evenkeel("validate -", &fleet);
+        assert_eq!(
+            (code, errors.is_empty()),
+            (0, warning.is_empty()),
+            "{errors}"
+        );
+        assert!(errors.contains(warning), "{fields}: {errors}");
+    }
+}
+
+#[test]
+fn validate_says_what_a_takeover_would_break() {
+    let hpa = |name: &str, target: &str, owners: Value| {
+        json!({"metadata": {"name": name, "ownerReferences": owners},
+            "spec": {"scaleTargetRef": {"kind": "Deployment", "name": target}}})
+    };
+    let keda = json!([{"apiVersion": "keda.sh/v1alpha1", "kind": "ScaledObject", "name": "queue", "uid": "u"}]);
+    let autoscalers = [
+        hpa("cpu", "tasks", Value::Null),
+        hpa("keda-hpa-queue", "tasks", keda),
+        hpa("unrelated", "web", Value::Null),
+    ];
+    let objects = json!({
+        "/shop/horizontalpodautoscalers": {"items": autoscalers},
+        "/shop/deployments/tasks": {"kind": "Deployment", "metadata": {"name": "tasks"},
+            "spec": {"strategy": {"type": "Recreate"}}},
+    });
+    let fleet = FLEET.replace("metadata: {", "metadata: {namespace: shop, ");
+    let scaled_object = |target| {
+        format!(
+            "{fleet}---\napiVersion: keda.sh/v1alpha1\nkind: ScaledObject\nmetadata: {{name: queue}}\n\
+             spec: {{scaleTargetRef: {{{target}}}}}\n"
+        )
+    };
+    let (cpu, queue) = ("HorizontalPodAutoscaler cpu", "ScaledObject queue");
+    let (unfixed, fixed) = ("name: tasks", "kind: Fleet, name: tasks");
+    for (command, manifest, expected) in [
+        ("validate -", fleet.clone(), &[cpu, queue, "Recreate"][..]),
+        ("validate -", scaled_object(fixed), &[cpu, "Recreate"]),
+        ("validate - --offline", scaled_object(unfixed), &[queue]),
+    ] {
+        let (code, _, errors) = with_cluster(objects.clone(), command, &manifest);
+        assert_eq!(
+            (code, errors.lines().count()),
+            (0, expected.len()),
+            "{errors}"
+        );
+        assert!(expected.iter().all(|it| errors.contains(it)), "{errors}");
+        assert!(errors.contains("kind: Fleet, name: tasks}"), "{errors}");
+    }
+}
+
+#[test]
+fn fleet_examples_have_no_warning_and_no_limit_that_a_deployment_lacks() {
+    for name in ["celery", "dramatiq", "selenium", "temporal"] {
+        let path = format!(
+            "{}/../../examples/{name}-fleet.yaml",
+            env!("CARGO_MANIFEST_DIR")
+        );
+        let text = fs::read_to_string(path).expect("the example exists");
+        let (code, _, errors) = evenkeel("validate -", &text);
+        assert_eq!((code, &*errors), (0, ""), "{name}");
+        let spec = &evenkeel_import::documents(&text, "").expect("YAML")[0]["spec"];
+        assert_eq!(spec["roll"]["maxDraining"], "none", "{name}");
+        assert_eq!(spec["protectBusy"], true, "{name}");
+    }
+}
 
 #[test]
 fn validate_names_a_misspelled_api_version_or_kind() {

@@ -52,6 +52,12 @@ spec:
                 description: "How long a lower target or a rollout waits for a chosen worker. Takes a duration (90s, 1h30m), or never. Default: never."
                 pattern: "^(never|0+|([0-9]+(ms|s|m|h))+)$"
                 type: string
+              drainBy:
+                description: "How a chosen worker is made to take no more tasks. Request: by the reply to its report or by probe.drain, and its pod is deleted after its tasks. SIGTERM: its pod is deleted at once, and terminationGracePeriodSeconds must cover its tasks. Default: Request."
+                enum:
+                - Request
+                - SIGTERM
+                type: string
               maxPending:
                 description: "Maximum workers that are requested, created or pending. Takes a whole number, or none. Default: none."
                 minimum: 0.0
@@ -137,7 +143,7 @@ spec:
                     description: "A path in a JSON response, such as value.node.slots[*].session. The worker is idle if every value there is null, false, 0, empty, or the word idle."
                     type: string
                   metric:
-                    description: "A Prometheus metric with optional labels, such as tasks{state=\"running\"}. The worker is idle if every matching sample is 0."
+                    description: "A Prometheus metric with optional labels, such as tasks{state=\"running\"}. The worker is idle if every matching sample is 0. Their sum is its load."
                     type: string
                   port:
                     maximum: 65535.0
@@ -177,10 +183,10 @@ spec:
                     pattern: "^(never|0+|([0-9]+(ms|s|m|h))+)$"
                     type: string
                   maxDraining:
-                    description: "While this many workers are finishing their tasks, a rollout drains no more busy workers. A number, or a percentage of replicas. Default: 200%."
+                    description: "While rollouts and node drains have this many workers finishing their tasks, they choose no more busy workers. A number, a percentage of replicas, or none for no limit. Default: 200%."
                     minimum: 0.0
                     nullable: true
-                    pattern: "^[0-9]{1,6}%$"
+                    pattern: "^([0-9]{1,6}%|none)$"
                     x-kubernetes-int-or-string: true
                   maxSurge:
                     description: "Maximum workers above the target, as a number or a percentage, which is rounded up. Draining workers don't count. Default: 25%."
@@ -3631,6 +3637,8 @@ spec:
               rule: "(has(self.template) && has(self.template.spec)) != has(self.workloadRef)"
             - message: "templatePatch needs workloadRef"
               rule: "has(self.workloadRef) || !has(self.templatePatch)"
+            - message: "drainBy: SIGTERM cannot be combined with probe.drain"
+              rule: "!has(self.drainBy) || self.drainBy != 'SIGTERM' || !has(self.probe) || !has(self.probe.drain)"
           status:
             default:
               observedGeneration: -1
@@ -3663,7 +3671,7 @@ spec:
                       description: "True or False."
                       type: string
                     type:
-                      description: "Ready, Reconciling, Stalled, Reporting, TakenOver, DrainProtection or DelayingDrain."
+                      description: "Ready, Reconciling, Stalled, Reporting, TakenOver, WorkloadCompatible, DrainProtection or DelayingDrain."
                       type: string
                   required:
                   - status
@@ -3761,7 +3769,7 @@ spec:
                       description: "A path in a JSON response, such as value.node.slots[*].session. The worker is idle if every value there is null, false, 0, empty, or the word idle."
                       type: string
                     metric:
-                      description: "A Prometheus metric with optional labels, such as tasks{state=\"running\"}. The worker is idle if every matching sample is 0."
+                      description: "A Prometheus metric with optional labels, such as tasks{state=\"running\"}. The worker is idle if every matching sample is 0. Their sum is its load."
                       type: string
                     port:
                       maximum: 65535.0
@@ -3796,9 +3804,21 @@ spec:
                 items:
                   type: string
                 type: array
+              sampledMetrics:
+                additionalProperties:
+                  items:
+                    type: string
+                  type: array
+                description: "For the metric of each probe, the hashes of the templates whose workers have had a sample of it."
+                type: object
               selector:
                 description: "The label selector of the pods that are not draining."
                 type: string
+              sigtermTemplates:
+                description: "Hashes of the templates whose workers are drained by SIGTERM."
+                items:
+                  type: string
+                type: array
               updatedReplicas:
                 description: "Workers with the current template."
                 type: integer

@@ -5,3 +5,7 @@
 - apiGroups: [apps]
   resources: [deployments/scale]
   verbs: [patch]
+# It warns about autoscalers that still target such a Deployment.
+- apiGroups: [autoscaling]
+  resources: [horizontalpodautoscalers]
+  verbs: [list, watch]

@@ -144,6 +144,7 @@ def test_temporal_activity_survives_scale_in_and_drain():
     sh("kubectl scale fleet/renderer --replicas=1")
     until("the idle worker is gone", lambda: pods("renderer") == [busy])
     with drain_node_of(busy) as drain:
-        until("the busy worker is chosen", lambda: draining() == [busy])
+        until("the busy worker has got SIGTERM", lambda: busy not in pods("renderer"))
+        until("the status counts it", lambda: get("fleet renderer")["status"]["drainingReplicas"] == 1, timeout=30)
         assert f"attempt 1 on {busy}" in sh(f"{workflow} result --workflow-id job")
         assert drain.wait(timeout=30) == 0

@@ -1,8 +1,11 @@
 //! Reads and scales a Fleet through the API server, for the command line.
 
 use super::{
+    old_release::TAKES_TASKS,
+    release::Release,
     resource::{Lenient, path},
-    status::{INVALID_SPEC, STALLED},
+    status::{INVALID_SPEC, READY, STALLED},
+    workload::deployment_path,
 };
 use evenkeel_core::{ExecutorId, observed::PodView};
 use evenkeel_kube::{
@@ -59,24 +62,71 @@ impl FleetClient {
         let mut fleet = FleetStatus::deserialize(&status.details).unwrap_or_default();
         fleet.fleet = self.name.as_str().into();
         let invalid = status.condition(STALLED);
-        let (problem, message, remedy) = match invalid.filter(|it| it.reason == INVALID_SPEC) {
+        let unready = status.unmet_condition(READY);
+        let (problem, message, remedy) = match invalid.or(unready) {
             _ if status.observed_generation != generation => (
                 "not_observed",
                 "the operator has not applied the latest spec yet",
                 "check that an operator runs for this namespace",
             ),
-            Some(invalid) => (
+            Some(it) if it.reason == TAKES_TASKS => (
+                "old_release_takes_tasks",
+                &*it.message,
+                "give the workers a way to stop taking tasks, or delete their pods",
+            ),
+            Some(invalid) if invalid.reason == INVALID_SPEC => (
                 "invalid_spec",
                 &*invalid.message,
                 "correct the Fleet's spec",
             ),
-            None => return Ok(fleet),
+            _ => return Ok(fleet),
         };
         fleet.at_target = false;
         fleet
             .problems
             .push(ProblemView::new(problem, message, remedy));
         Ok(fleet)
+    }
+
+    /// Returns the state of the latest release of the Fleet, or of the Deployment that it refers to.
+    ///
+    /// # Errors
+    /// Fails if either cannot be read.
+    pub async fn release(&self) -> Result<Release, FleetClientError> {
+        let object = self.objects.get(&self.path()).await;
+        let Lenient(resource) = object.map_err(|error| self.error(error))?;
+        let (name, generation) = (resource.workload(), resource.generation());
+        let deployment = match &name {
+            Some(name) => self.deployment(name).await?,
+            None => None,
+        };
+        let workload = name.as_deref().map(|name| (name, deployment.as_ref()));
+        let status = resource.status.unwrap_or_default();
+        Ok(Release::of(generation, &status, workload))
+    }
+
+    /// Returns the objects that a takeover of this Deployment can affect: the Deployment itself, and
+    /// the HorizontalPodAutoscalers of the namespace. The Fleet need not exist.
+    ///
+    /// # Errors
+    /// Fails if they cannot be read.
+    pub async fn takeover_objects(&self, deployment: &str) -> Result<Vec<Value>, FleetClientError> {
+        let namespace = &self.namespace;
+        let path = format!("/apis/autoscaling/v2/namespaces/{namespace}/horizontalpodautoscalers");
+        let list: Value = self.objects.get(&path).await.map_err(plain_error)?;
+        // The items of a list have no kind.
+        let items = list["items"].as_array().into_iter().flatten().map(|it| {
+            json!({"kind": "HorizontalPodAutoscaler", "metadata": it["metadata"], "spec": it["spec"]})
+        });
+        Ok(items.chain(self.deployment(deployment).await?).collect())
+    }
+
+    async fn deployment(&self, name: &str) -> Result<Option<Value>, FleetClientError> {
+        let path = deployment_path(&(self.namespace.clone(), name.to_owned()));
+        match self.objects.get(&path).await {
+            Err(error) if error.code == Some(404) => Ok(None),
+            result => result.map(Some).map_err(plain_error),
+        }
     }
 
     /// Returns the Fleet's pods.
@@ -140,4 +190,8 @@ impl FleetClient {
         };
         FleetClientError { code, message }
     }
+}
+
+fn plain_error(ObjectError { code, message, .. }: ObjectError) -> FleetClientError {
+    FleetClientError { code, message }
 }

@@ -4,11 +4,13 @@ use super::{
     Context,
     credentials::Identity as WorkerIdentity,
     drains::Drains,
-    history,
+    history::{self, History},
     hooks::{Hooks, PodPolicy},
     incidents::Incidents,
+    old_release::OldRelease,
     pods::Pods,
-    prober::Prober,
+    probe::Probe,
+    prober::{Probed, Prober, is_probed},
     publisher::Publisher,
     recorder::PeriodicPatches,
     resource::FleetResource,
@@ -19,7 +21,11 @@ use super::{
 use crate::worker_api::Endpoint;
 use evenkeel_api::labels;
 use evenkeel_core::{
-    ExecutorState, Snapshot, observed::RecordedState, operator::marks::Templates, output::Notice,
+    ExecutorState, Snapshot,
+    observed::RecordedState,
+    operator::{marks::Templates, probes::Intake, sigterm::Sigterm},
+    output::Notice,
+    plan::Class,
 };
 use evenkeel_driver::{
     cluster::Backend, reported::ReportedFleet, settings::changed_immutable_keys,
@@ -34,11 +40,13 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 /// How long the controller gets to observe the labels of adopted pods before the status is written.
 const LABEL_DELAY: Duration = Duration::from_millis(200);
 const LIST_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long after a worker's start its first answer is awaited with more frequent probes.
+const STARTUP_PERIOD: Duration = Duration::from_secs(60);
 
 pub(super) struct Controller {
     pub fleet: ReportedFleet,
@@ -48,6 +56,9 @@ pub(super) struct Controller {
     hooks: Arc<Hooks>,
     endpoint: Arc<Endpoint>,
     sources: Sources,
+    sigterm: Sigterm,
+    /// When the latest worker has started, until all workers have answered their probe.
+    worker_started_at: Option<Instant>,
     patches: PeriodicPatches,
     incidents: Incidents,
     /// The status that version 0.1 has left, until its pods have been adopted.
@@ -85,6 +96,8 @@ impl Controller {
         {
             forget_probe_results(&cluster, &pods, spec.template()).await;
         }
+        let (mut sigterm, before) = (stored.sigterm(), History::of(stored).last_valid(fleet));
+        sigterm.on_spec(before.as_ref().map(Spec::sigterm), spec.sigterm());
         let backend = Backend {
             kube: Some(cluster.direct()),
             cluster: Arc::new(cluster),
@@ -123,6 +136,8 @@ impl Controller {
             hooks,
             endpoint,
             sources,
+            sigterm,
+            worker_started_at: None,
             patches: PeriodicPatches::default(),
             incidents: Incidents::default(),
             legacy_status: stored.is_legacy().then(|| stored.clone()),
@@ -144,7 +159,28 @@ impl Controller {
     /// Returns whether the next poll should happen at once.
     pub fn on_event(&mut self, event: &Event) -> bool {
         self.incidents.on_event(event);
+        if matches!(event, Event::Notice(Notice::Started { .. })) && self.spec.probe.is_some() {
+            self.worker_started_at = Some(Instant::now());
+        }
         matches!(event, Event::Notice(Notice::Drain { .. }))
+    }
+
+    pub fn awaits_first_answers(&self) -> bool {
+        (self.worker_started_at).is_some_and(|at| at.elapsed() < STARTUP_PERIOD)
+    }
+
+    /// Probes the workers that have not answered yet. Each step of a rollout waits for their answers,
+    /// while the old release takes tasks.
+    pub async fn probe_new_workers(&mut self) {
+        let Some(snapshot) = self.snapshot().await else {
+            return;
+        };
+        let is_new = |worker: ExecutorState<'_>| worker.counts() && !worker.is_registered();
+        if !snapshot.executors().any(|(_, worker)| is_new(worker)) {
+            self.worker_started_at = None;
+        }
+        let probes = (&self.sources, self.spec.probe.as_ref());
+        self.prober.start(&snapshot, probes, is_new);
     }
 
     /// Takes over the Fleet's labels, for the objects that are created from now on.
@@ -170,6 +206,7 @@ impl Controller {
             self.spec = outgoing;
             return Err(error.to_string());
         }
+        (self.sigterm).on_spec(Some(outgoing.sigterm()), self.spec.sigterm());
         // Creates of the outgoing template may still be retried.
         let kept: Vec<_> = self.spec.templates().chain([outgoing.template()]).collect();
         self.handle().retain_templates(&kept);
@@ -182,7 +219,10 @@ impl Controller {
     }
 
     fn update_pod_policy(&mut self) {
-        let (template, Sources { probed, reporting }) = (self.spec.template(), &mut self.sources);
+        let template = self.spec.template();
+        let Sources {
+            probed, reporting, ..
+        } = &mut self.sources;
         probed.extend(self.spec.probe.clone().map(|probe| (template, probe)));
         // Workers that report although they have a probe may not do so from their own address.
         let default = (!reporting.is_empty()).then_some(WorkerIdentity::Secret);
@@ -197,9 +237,16 @@ impl Controller {
         let live = || snapshot.executors().filter(|(_, it)| !it.has_ended());
         let templates = live().map(|(_, worker)| worker.template());
         let in_use: BTreeSet<u64> = templates.chain(self.spec.templates()).collect();
-        let Sources { reporting, probed } = &mut self.sources;
+        let Sources {
+            reporting,
+            probed,
+            samples,
+        } = &mut self.sources;
         reporting.retain(|hash| in_use.contains(hash));
         probed.retain(|hash, _| in_use.contains(hash));
+        let probes = probed.values().chain(&self.spec.probe);
+        samples.retain(&probes.filter_map(Probe::series).collect(), &in_use);
+        self.sigterm.update(&in_use);
         let reporters = live().filter(|(_, worker)| worker.reports_itself());
         reporting.extend(reporters.map(|(_, worker)| worker.template()));
         self.update_pod_policy();
@@ -238,9 +285,13 @@ impl Controller {
         };
         let is_migrating = self.adopt_legacy_pods(&snapshot);
         self.update_sources(&snapshot);
+        for report in self.sigterm.due(&snapshot) {
+            let _ = self.handle().send_work(report);
+        }
         self.endpoint.retain(|id| snapshot.executor(*id).is_some());
         let latest = self.spec.probe.as_ref();
-        self.prober.start(&snapshot, &self.sources, latest);
+        self.prober
+            .start(&snapshot, (&self.sources, latest), |_| true);
         let templates = Templates {
             probed: &self.sources.probed.keys().copied().collect(),
             silent: &self.silent_templates,
@@ -257,6 +308,30 @@ impl Controller {
         }
         self.incidents.poll(&self.hooks.pods, &snapshot);
         self.drains.start(&self.spec, &snapshot);
+    }
+
+    pub async fn finish_probe(&mut self, probed: Probed) {
+        let (handle, samples) = (self.fleet.handle(), &mut self.sources.samples);
+        self.prober.finish(handle, probed, samples).await;
+    }
+
+    fn old_release(&self, snapshot: &Snapshot) -> OldRelease {
+        let (template, latest) = (self.spec.template(), self.spec.probe.as_ref());
+        let outdated = snapshot
+            .executors()
+            .filter(|(_, it)| it.template() != template && is_probed(*it, &self.sources, latest));
+        let pods = outdated.map(|(id, worker)| {
+            let intake = match self.prober.intake(id, worker) {
+                // The pod's delete is on its way.
+                Intake::Continues if self.sigterm.covers(worker) => Intake::Unknown,
+                intake => intake,
+            };
+            (self.hooks.pods.name(id), intake)
+        });
+        OldRelease {
+            pods: pods.collect(),
+            has_sigterm: self.spec.drains_on_sigterm,
+        }
     }
 
     /// Takes over what the status of version 0.1 says about its pods, which have no state label.
@@ -279,9 +354,17 @@ impl Controller {
 
     pub async fn observe(&mut self) -> Observation {
         let (template, mut has_reported) = (self.spec.template(), false);
-        let mut has_any_reported = false;
+        let (mut has_any_reported, mut terminating) = (false, 0);
+        let mut old_release = OldRelease::default();
         if let Some(snapshot) = self.snapshot().await {
             self.update_sources(&snapshot);
+            old_release = self.old_release(&snapshot);
+            let signaled = snapshot.executors().filter(|(_, it)| {
+                it.class() == Some(Class::Terminating)
+                    && !it.has_ended()
+                    && self.sigterm.covers(*it)
+            });
+            terminating = signaled.count() as u64;
             has_any_reported =
                 (snapshot.executors()).any(|(_, it)| it.counts() && it.is_registered());
             let mut workers = snapshot.executors();
@@ -293,6 +376,9 @@ impl Controller {
             has_reported: has_reported || self.sources.reporting.contains(&template),
             has_any_reported,
             sources: self.sources.clone(),
+            sigterm: self.sigterm.clone(),
+            terminating,
+            old_release,
             probe_error: self.prober.error(),
             drains: self.drains.status.clone(),
             refused: (self.endpoint.refused()).map(|(id, cause)| (self.hooks.pods.name(id), cause)),

@@ -91,7 +91,7 @@ fn probe_schema() -> Value {
             "json": field("string", "A path in a JSON response, such as value.node.slots[*].session. The \
                 worker is idle if every value there is null, false, 0, empty, or the word idle."),
             "metric": field("string", "A Prometheus metric with optional labels, such as \
-                tasks{state=\"running\"}. The worker is idle if every matching sample is 0."),
+                tasks{state=\"running\"}. The worker is idle if every matching sample is 0. Their sum is its load."),
             "idleValues": {
                 "type": "array", "items": {"type": "string"},
                 "description": "The texts or JSON values that mean idle, instead of the default ones. All others mean busy.",
@@ -116,6 +116,11 @@ fn amount_schema(description: &str) -> Value {
 }
 
 fn roll_schema() -> Value {
+    let mut max_draining = amount_schema(
+        "While rollouts and node drains have this many workers finishing their tasks, they choose no \
+        more busy workers. A number, a percentage of replicas, or none for no limit. Default: 200%.",
+    );
+    max_draining["pattern"] = "^([0-9]{1,6}%|none)$".into();
     json!({
         "type": "object",
         "description": "How rollouts replace workers.",
@@ -124,8 +129,7 @@ fn roll_schema() -> Value {
                 which is rounded up. Draining workers don't count. Default: 25%."),
             "maxUnavailable": amount_schema("Maximum workers below the target, as a number or a \
                 percentage, which is rounded down. Default: 0."),
-            "maxDraining": amount_schema("While this many workers are finishing their tasks, a rollout \
-                drains no more busy workers. A number, or a percentage of replicas. Default: 200%."),
+            "maxDraining": max_draining,
             "waitForReports": field("boolean", "Whether a new worker must report before it replaces an \
                 old one, if any worker reports, and before it replaces a pod of the Deployment in \
                 workloadRef. Default: true."),
@@ -184,6 +188,8 @@ pub(super) fn spec_schema() -> Value {
             {"rule": "(has(self.template) && has(self.template.spec)) != has(self.workloadRef)",
                 "message": "exactly one of template.spec and workloadRef must be set"},
             {"rule": "has(self.workloadRef) || !has(self.templatePatch)", "message": "templatePatch needs workloadRef"},
+            {"rule": "!has(self.drainBy) || self.drainBy != 'SIGTERM' || !has(self.probe) || !has(self.probe.drain)",
+                "message": "drainBy: SIGTERM cannot be combined with probe.drain"},
         ],
         "properties": {
             "replicas": {
@@ -197,6 +203,12 @@ pub(super) fn spec_schema() -> Value {
             "minReadySeconds": {
                 "type": "integer", "format": "int32", "minimum": 0,
                 "description": "How long a pod must have been Ready to count as available. Default: 0.",
+            },
+            "drainBy": {
+                "type": "string", "enum": ["Request", "SIGTERM"],
+                "description": "How a chosen worker is made to take no more tasks. Request: by the reply to its \
+                    report or by probe.drain, and its pod is deleted after its tasks. SIGTERM: its pod is deleted \
+                    at once, and terminationGracePeriodSeconds must cover its tasks. Default: Request.",
             },
             "probe": probe_schema(),
             "roll": roll_schema(),
@@ -248,7 +260,7 @@ fn status_schema() -> Value {
         "type": "object",
         "required": ["type", "status"],
         "properties": {
-            "type": field("string", "Ready, Reconciling, Stalled, Reporting, TakenOver, DrainProtection or DelayingDrain."),
+            "type": field("string", "Ready, Reconciling, Stalled, Reporting, TakenOver, WorkloadCompatible, DrainProtection or DelayingDrain."),
             "status": field("string", "True or False."),
             "reason": field("string", "The cause, as one word."),
             "message": field("string", "The cause, as text."),
@@ -275,6 +287,15 @@ fn status_schema() -> Value {
             "reportingTemplates": {
                 "type": "array", "items": {"type": "string"},
                 "description": "Hashes of the templates whose workers report.",
+            },
+            "sigtermTemplates": {
+                "type": "array", "items": {"type": "string"},
+                "description": "Hashes of the templates whose workers are drained by SIGTERM.",
+            },
+            "sampledMetrics": {
+                "type": "object", "additionalProperties": {"type": "array", "items": {"type": "string"}},
+                "description": "For the metric of each probe, the hashes of the templates whose workers have had \
+                    a sample of it.",
             },
             "probedTemplates": {
                 "type": "object", "additionalProperties": probe_schema(),

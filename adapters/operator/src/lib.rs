@@ -23,6 +23,7 @@ mod incidents;
 mod lanes;
 mod leader;
 mod leader_label;
+mod old_release;
 mod pod_env;
 mod pod_schema;
 mod pods;
@@ -30,6 +31,7 @@ mod probe;
 mod prober;
 mod publisher;
 mod recorder;
+mod release;
 mod resource;
 mod runner;
 mod settings;
@@ -45,10 +47,11 @@ mod workload;
 
 pub use client::{FleetClient, FleetClientError};
 pub use crd::definition;
+pub use release::{Progress, Release};
 pub use settings::{GROUP, spec_from_file};
 pub use tls::Tls;
-pub use validate::{is_fleet, validate};
-pub use workload::adapt_template;
+pub use validate::{is_fleet, validate, warnings};
+pub use workload::{adapt_template, takeover_warnings};
 
 use self::{
     fleet_thread::FleetThread, lanes::Lanes, leader::Leader, starting::StartingSlots,

@@ -6,7 +6,7 @@ use super::{
     history::History,
     resource::{self, FleetResource, Key, Lenient},
     status::{INVALID_SPEC, Observation, READY, STALLED, Status, is_synced},
-    workload::{TakenOver, WorkloadStatus},
+    workload::{WorkloadConditions, WorkloadStatus},
 };
 use evenkeel_kube::{KubeCluster, events::EventWriter, shared::objects::ObjectError};
 use jiff::Timestamp;
@@ -83,7 +83,7 @@ impl Publisher {
         &mut self,
         (generation, error): (i64, Option<&str>),
         history: &History,
-        (workload, taken_over): (Option<WorkloadStatus>, Option<TakenOver>),
+        (workload, conditions): (Option<WorkloadStatus>, WorkloadConditions),
         observation: Option<Observation>,
     ) -> bool {
         // The status belongs to the operator that holds the Fleet's Lease.
@@ -95,7 +95,7 @@ impl Publisher {
         }
         let (fleet, now) = ((&*self.key.1, generation), Timestamp::now());
         let now = format!("{now:.0}");
-        let status = (self.stored).with_workload(workload, taken_over, generation, &now);
+        let status = (self.stored).with_workload(workload, conditions, generation, &now);
         let mut status = status.next(fleet, observation, error, &now);
         if !history.accepted.is_empty() {
             status.accepted_spec.clone_from(&history.accepted);

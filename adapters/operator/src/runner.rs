@@ -18,11 +18,13 @@ use futures::FutureExt;
 use std::{panic::AssertUnwindSafe, sync::Arc, time::Duration};
 use tokio::{
     sync::watch,
-    time::{Instant, MissedTickBehavior, interval_at, sleep, sleep_until, timeout},
+    time::{Instant, MissedTickBehavior, interval, interval_at, sleep, sleep_until, timeout},
 };
 
 /// The interval of the periodic work for each worker, such as its probe.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// The interval of the probes of a worker that has just started.
+const STARTUP_PROBE_INTERVAL: Duration = Duration::from_secs(1);
 /// Minimum interval between status writes.
 const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 /// Delay before a failed status write is retried, or a failed controller is restarted.
@@ -196,6 +198,8 @@ impl Runner {
         let (mut status, mut details) = (handle.status(), handle.details());
         let mut polls = interval_at(Instant::now() + POLL_INTERVAL, POLL_INTERVAL);
         polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut startup_probes = interval(STARTUP_PROBE_INTERVAL);
+        startup_probes.set_missed_tick_behavior(MissedTickBehavior::Delay);
         controller.poll().await;
         let (mut is_stale, mut next_write) = (true, Instant::now());
         loop {
@@ -234,7 +238,15 @@ impl Runner {
                 Ok(()) = status.changed(), if !is_stale => {}
                 Ok(()) = details.changed(), if !is_stale => {}
                 probed = controller.prober.next() => {
-                    controller.prober.finish(&handle, probed).await;
+                    // The status says whether chosen workers still take tasks.
+                    let is_chosen = probed.is_chosen();
+                    controller.finish_probe(probed).await;
+                    if !is_chosen {
+                        continue;
+                    }
+                }
+                _ = startup_probes.tick(), if controller.awaits_first_answers() => {
+                    controller.probe_new_workers().await;
                     continue;
                 }
                 is_due = controller.drains.changed() => {
@@ -294,8 +306,8 @@ impl Runner {
         }
         let spec = (self.generation, self.error.as_deref());
         let stored = self.publisher.stored.workload.as_ref();
-        let taken_over = self.workload.advance(capacity, stored);
-        let workload = (self.workload.status.clone(), taken_over);
+        let conditions = self.workload.advance(capacity, stored);
+        let workload = (self.workload.status.clone(), conditions);
         (self.publisher).publish(spec, &self.history, workload, observation)
     }
 }

@@ -6,6 +6,7 @@
 use super::{credentials::Identity, probe::Probe, workload::PAUSED};
 use evenkeel_core::{
     Span,
+    operator::sigterm::Declared,
     service::{Amount, Service},
 };
 use evenkeel_driver::settings::Settings;
@@ -100,6 +101,7 @@ pub(super) struct Spec {
     pub probe: Option<Probe>,
     pub identity: Option<Identity>,
     pub survives_drains: bool,
+    pub drains_on_sigterm: bool,
     /// The template that replaces lost outdated workers during a rollout.
     pub previous_template: Option<PodTemplate>,
 }
@@ -158,6 +160,7 @@ impl Spec {
             probe: (probe.map(|it| Probe::parse(it, &spec["template"]))).transpose()?,
             identity: identity.map_err(|error| format!("spec.workerIdentity: {error}"))?,
             survives_drains: spec["surviveDrains"] == true,
+            drains_on_sigterm: parse_drain_by(spec)?,
             previous_template: None,
         };
         spec.change_service(|unset| *unset = service);
@@ -184,6 +187,13 @@ impl Spec {
         self.settings.file.groups[GROUP].desired().template
     }
 
+    pub fn sigterm(&self) -> Declared {
+        Declared {
+            template: self.template(),
+            drains_on_sigterm: self.drains_on_sigterm,
+        }
+    }
+
     /// Returns the hashes of the current and the previous template.
     pub fn templates(&self) -> impl Iterator<Item = u64> + use<> {
         let previous = self.previous_template.as_ref().map(PodTemplate::hash);
@@ -207,6 +217,17 @@ impl Setting {
     }
 }
 
+/// Returns whether SIGTERM is the drain request.
+fn parse_drain_by(spec: &Value) -> Result<bool, String> {
+    let error = match &spec["drainBy"] {
+        value if value.is_null() || value == "Request" => return Ok(false),
+        value if value != "SIGTERM" => "expected Request or SIGTERM",
+        _ if spec["probe"]["drain"].is_null() => return Ok(true),
+        _ => "SIGTERM cannot be combined with probe.drain",
+    };
+    Err(format!("spec.drainBy: {error}"))
+}
+
 /// Reads the fields that a fleet file does not have.
 fn parse_service(spec: &Value) -> Result<Service, String> {
     let (mut service, roll) = (Service::default(), &spec["roll"]);
@@ -222,8 +243,14 @@ fn parse_service(spec: &Value) -> Result<Service, String> {
         match count.map(Amount::Count).or(percent.map(Amount::Percent)) {
             Some(parsed) => *amount = parsed,
             None if roll[name].is_null() => {}
+            None if name == "maxDraining" && roll[name] == "none" => {
+                *amount = Amount::Count(u32::MAX);
+            }
             None => {
-                let expected = "expected a whole number, or a percentage such as 25%";
+                let expected = match name {
+                    "maxDraining" => "expected a whole number, a percentage such as 200%, or none",
+                    _ => "expected a whole number, or a percentage such as 25%",
+                };
                 return Err(format!("spec.roll.{name}: {expected}"));
             }
         }
@@ -354,6 +381,16 @@ mod tests {
     }
 
     #[test]
+    fn way_of_draining_replaces_no_worker() {
+        let fields =
+            json!({"drainBy": "SIGTERM", "protectBusy": true, "roll": {"maxDraining": "none"}});
+        let spec = parse(fields).expect("valid");
+        assert_eq!(spec.template(), parse(json!({})).expect("valid").template());
+        let service = spec.settings.file.config.service(GROUP).expect("a service");
+        assert!(spec.drains_on_sigterm && service.draining(1) > 1_000_000);
+    }
+
+    #[test]
     fn every_allowed_key_is_in_the_table_and_takes_effect() {
         assert_eq!(settings().count(), ALLOWED.len());
         let plain = parse(json!({})).expect("a Deployment's template is valid");
@@ -407,6 +444,19 @@ mod tests {
             (json!({"replicas": -1}), "spec.replicas: "),
             (json!({"startTimeout": "soon"}), "spec.startTimeout: "),
             (json!({"roll": {"maxSurge": "x"}}), "spec.roll.maxSurge: "),
+            (
+                json!({"roll": {"maxSurge": "none"}}),
+                "spec.roll.maxSurge: ",
+            ),
+            (
+                json!({"roll": {"maxDraining": "off"}}),
+                "spec.roll.maxDraining: ",
+            ),
+            (json!({"drainBy": "sigterm"}), "spec.drainBy: "),
+            (
+                json!({"drainBy": "SIGTERM", "probe": {"port": 80, "drain": {"path": "/"}}}),
+                "spec.drainBy: ",
+            ),
             (json!({"template": {"metadata": 5}}), "spec.template"),
             (json!({"template": foreign}), "spec.template.metadata."),
             (json!({"probe": {"port": 0}}), "spec.probe"),

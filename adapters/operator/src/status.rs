@@ -2,16 +2,18 @@
 
 use super::{
     drains::{DrainStatus, NOT_PERMITTED},
-    probe::Probe,
+    old_release::OldRelease,
+    probe::{Probe, Samples},
     settings::{GROUP, pascal_case},
     wording::for_fleet,
-    workload::{TakenOver, WorkloadStatus},
+    workload::{WorkloadConditions, WorkloadStatus},
 };
 use evenkeel_api::labels;
 use evenkeel_core::{
     Time,
     details::Reason,
     observed::RecordedState,
+    operator::sigterm::Sigterm,
     plan::{Class, Unmet},
 };
 use evenkeel_runtime::{
@@ -27,7 +29,8 @@ pub(super) const STALLED: &str = "Stalled";
 const REPORTING: &str = "Reporting";
 const DRAIN_PROTECTION: &str = "DrainProtection";
 const DELAYING_DRAIN: &str = "DelayingDrain";
-const TAKEN_OVER: &str = "TakenOver";
+pub(super) const TAKEN_OVER: &str = "TakenOver";
+pub(super) const COMPATIBLE: &str = "WorkloadCompatible";
 pub(super) const INVALID_SPEC: &str = "InvalidSpec";
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -45,6 +48,10 @@ pub(super) struct Status {
     reporting_templates: Vec<String>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     probed_templates: BTreeMap<String, Probe>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    sigterm_templates: Vec<String>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    sampled_metrics: BTreeMap<String, Vec<String>>,
     conditions: Vec<Condition>,
     /// The two specs of the [`History`](super::history::History).
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -75,6 +82,7 @@ pub(super) struct Sources {
     pub reporting: BTreeSet<u64>,
     /// The probe of each template, by its hash.
     pub probed: BTreeMap<u64, Probe>,
+    pub samples: Samples,
 }
 
 impl Sources {
@@ -88,6 +96,10 @@ impl Sources {
 pub(super) struct Observation {
     pub fleet: FleetStatus,
     pub sources: Sources,
+    pub sigterm: Sigterm,
+    /// The number of terminating workers that finish their tasks after SIGTERM.
+    pub terminating: u64,
+    pub old_release: OldRelease,
     /// Why the latest probe of some worker has failed.
     pub probe_error: Option<String>,
     /// Whether a worker with the current template has reported or responded to a probe.
@@ -120,10 +132,19 @@ fn scale_selector(fleet: &str) -> String {
 }
 
 /// Returns the number of workers that are finishing their tasks.
-fn draining(group: &GroupView) -> u64 {
-    let mut reasons = group.reasons.iter();
+fn draining(observation: &Observation) -> u64 {
+    let mut reasons = observation.fleet.groups[GROUP].reasons.iter();
     let draining = reasons.find(|view| view.reason == Reason::WaitingForTasks);
-    draining.map_or(0, |view| view.executors)
+    draining.map_or(0, |view| view.executors) + observation.terminating
+}
+
+fn parse_hashes(hashes: &[String]) -> BTreeSet<u64> {
+    let hashes = hashes.iter();
+    hashes.filter_map(|it| labels::template_hash(it)).collect()
+}
+
+fn format_hashes(hashes: &BTreeSet<u64>) -> Vec<String> {
+    hashes.iter().copied().map(labels::template_value).collect()
 }
 
 /// Returns whether the controller holds its Lease and has listed its pods, so that its counts are
@@ -139,18 +160,19 @@ pub(super) fn is_synced(fleet: &FleetStatus) -> bool {
 
 impl Status {
     pub fn sources(&self) -> Sources {
-        let (reporting, probed) = (
-            self.reporting_templates.iter(),
-            self.probed_templates.iter(),
-        );
+        let (probed, samples) = (self.probed_templates.iter(), self.sampled_metrics.iter());
+        let samples = samples.map(|(series, hashes)| (series.clone(), parse_hashes(hashes)));
         Sources {
-            reporting: reporting
-                .filter_map(|hash| labels::template_hash(hash))
-                .collect(),
+            reporting: parse_hashes(&self.reporting_templates),
+            samples: Samples(samples.collect()),
             probed: probed
                 .filter_map(|(hash, probe)| Some((labels::template_hash(hash)?, probe.clone())))
                 .collect(),
         }
+    }
+
+    pub fn sigterm(&self) -> Sigterm {
+        Sigterm::new(parse_hashes(&self.sigterm_templates))
     }
 
     /// Returns whether an operator has found this generation of the spec valid.
@@ -183,6 +205,12 @@ impl Status {
         conditions.find(|condition| condition.r#type == kind && condition.status == "True")
     }
 
+    /// Returns the condition of this type if it is false.
+    pub fn unmet_condition(&self, kind: &str) -> Option<&Condition> {
+        let mut conditions = self.conditions.iter();
+        conditions.find(|condition| condition.r#type == kind && condition.status == "False")
+    }
+
     /// Sets a condition, which keeps its transition time unless its status changes.
     fn set_condition(
         &mut self,
@@ -213,7 +241,7 @@ impl Status {
     pub fn with_workload(
         &self,
         workload: Option<WorkloadStatus>,
-        taken_over: Option<TakenOver>,
+        conditions: WorkloadConditions,
         generation: i64,
         now: &str,
     ) -> Self {
@@ -226,11 +254,12 @@ impl Status {
             // An edit of the Deployment ends a stall, as an edit of the Fleet does.
             status.observed_generation = 0;
         }
-        match taken_over {
-            Some((is_true, reason, message)) => {
-                status.set_condition(TAKEN_OVER, (is_true, reason, &message), generation, now);
-            }
-            None => status.conditions.retain(|it| it.r#type != TAKEN_OVER),
+        if conditions.is_empty() {
+            let kinds = [TAKEN_OVER, COMPATIBLE];
+            status.conditions.retain(|it| !kinds.contains(&&*it.r#type));
+        }
+        for (kind, (is_true, reason, message)) in conditions {
+            status.set_condition(kind, (is_true, reason, &message), generation, now);
         }
         status
     }
@@ -263,8 +292,10 @@ impl Status {
             (None, Some(observation)) => {
                 let error = observation.lease_error.as_ref();
                 let error = error.map(|it| format!("cannot write the Fleet's Lease: {it}"));
+                let was_ready =
+                    self.observed_generation == generation && self.condition(READY).is_some();
                 match (
-                    assess(&observation.fleet),
+                    assess(observation, was_ready),
                     error.or(observation.probe_error.clone()),
                 ) {
                     ((phase, reason, message), Some(error)) if phase != Phase::Ready => {
@@ -306,6 +337,7 @@ impl Status {
             }
             next.set_counts(&observation);
         }
+        next.sigterm_templates = format_hashes(&observation.sigterm.templates);
         if observation.drains == DrainStatus::Off {
             let kinds = [DRAIN_PROTECTION, DELAYING_DRAIN];
             next.conditions.retain(|it| !kinds.contains(&&*it.r#type));
@@ -332,10 +364,13 @@ impl Status {
         self.ready_replicas = group.ready;
         self.updated_replicas = self.replicas.saturating_sub(group.outdated);
         self.busy_replicas = group.busy;
-        self.draining_replicas = draining(group);
-        let Sources { reporting, probed } = observation.sources.clone();
-        self.reporting_templates = reporting.into_iter().map(labels::template_value).collect();
-        let probed = probed.into_iter();
+        self.draining_replicas = draining(observation);
+        let sources = &observation.sources;
+        self.reporting_templates = format_hashes(&sources.reporting);
+        self.sampled_metrics = (sources.samples.0.iter())
+            .map(|(series, hashes)| (series.clone(), format_hashes(hashes)))
+            .collect();
+        let probed = sources.probed.clone().into_iter();
         self.probed_templates = probed
             .map(|(hash, probe)| (labels::template_value(hash), probe.without_credentials()))
             .collect();
@@ -383,16 +418,20 @@ fn drain_conditions(observation: &Observation) -> Vec<(&'static str, bool, &'sta
 }
 
 /// Returns the phase of a running fleet, with a reason and a message.
-fn assess(fleet: &FleetStatus) -> (Phase, String, String) {
+fn assess(observation: &Observation, was_ready: bool) -> (Phase, String, String) {
+    let fleet = &observation.fleet;
     let Some(group) = fleet.groups.get(GROUP) else {
         return (Phase::Reconciling, "Starting".to_owned(), String::new());
     };
     // Draining workers may stay for hours, so they must not hold up a deployment.
     if is_synced(fleet) && group.ready >= group.desired && group.outdated == 0 {
+        if let Some((reason, message)) = observation.old_release.describe(was_ready) {
+            return (Phase::Reconciling, reason.to_owned(), message);
+        }
         let (ready, desired) = (group.ready, group.desired);
         let mut message = format!("{ready} of {desired} workers are ready");
-        if draining(group) > 0 {
-            message += &format!("; {} more finish their tasks", draining(group));
+        if draining(observation) > 0 {
+            message += &format!("; {} more finish their tasks", draining(observation));
         }
         return (Phase::Ready, "Available".to_owned(), message);
     }
@@ -400,6 +439,8 @@ fn assess(fleet: &FleetStatus) -> (Phase, String, String) {
     let stalled = |reason| matches!(reason, Reason::RolloutStalled | Reason::Halted);
     let main = reasons.iter().find(|view| stalled(view.reason));
     let main = main.or(reasons.iter().find(|it| it.reason == Reason::RolloutPaused));
+    let limit = reasons.iter().find(|it| it.reason == Reason::MaxDraining);
+    let main = main.or(limit);
     let main = main.or(reasons.iter().find(|view| view.reason != Reason::Excess));
     let Some(main) = main else {
         let message = format!("{} workers have an outdated template", group.outdated);
@@ -411,6 +452,9 @@ fn assess(fleet: &FleetStatus) -> (Phase, String, String) {
     let mut explained = own.into_iter().chain(group.unmet.values());
     if let Some(from_cluster) = explained.find_map(|unmet| unmet.says.first()) {
         message = format!("{message}: {}", from_cluster.says);
+    }
+    if let Some(limit) = limit.filter(|limit| limit.reason != main.reason) {
+        message = format!("{message}; {}", limit.message);
     }
     let phase = match stalled(main.reason) {
         true => Phase::Stalled,
@@ -432,6 +476,7 @@ fn without_times(mut fleet: FleetStatus) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use evenkeel_core::operator::probes::Intake;
     use evenkeel_runtime::status::UnmetView;
 
     fn sources() -> Sources {
@@ -439,6 +484,7 @@ mod tests {
         Sources {
             reporting: BTreeSet::from([7]),
             probed: BTreeMap::from([(8, probe.expect("valid"))]),
+            samples: Samples([("80/ tasks".to_owned(), [8].into())].into()),
         }
     }
 
@@ -453,6 +499,9 @@ mod tests {
         Some(Observation {
             fleet,
             sources: sources(),
+            sigterm: Sigterm::new([8].into()),
+            terminating: 0,
+            old_release: OldRelease::default(),
             probe_error: None,
             has_reported: true,
             has_any_reported: true,
@@ -481,6 +530,26 @@ mod tests {
     }
 
     #[test]
+    fn rollout_is_not_complete_while_the_old_release_takes_tasks() {
+        let mut status = Status::default();
+        for (generation, intake, reason) in [
+            (1, Intake::Unknown, "RollingOut"),
+            (1, Intake::Continues, "OldReleaseTakesTasks"),
+            (1, Intake::Stopped, "Available"),
+            // A restarted operator has not repeated the drain request yet.
+            (1, Intake::Unknown, "Available"),
+            (2, Intake::Unknown, "RollingOut"),
+        ] {
+            let mut observation = observe([2, 2, 0], None).expect("an observation");
+            observation.old_release.pods = vec![("old".to_owned(), intake)];
+            status = status.next(("a", generation), Some(observation), None, "t");
+            let condition = status.condition(READY).or(status.unmet_condition(READY));
+            assert_eq!(condition.expect("a condition").reason, reason);
+            assert_eq!(status.condition(READY).is_some(), reason == "Available");
+        }
+    }
+
+    #[test]
     fn status_is_stable_and_keeps_what_is_not_known() {
         let first = Status::default().next(("a", 1), observe([2, 2, 0], None), None, "t1");
         let stored = Status::deserialize(serde_json::json!(first)).expect("a status");
@@ -495,6 +564,7 @@ mod tests {
         for status in [restarted, invalid] {
             assert_eq!(status.replicas, 2);
             assert_eq!(status.sources(), sources());
+            assert_eq!(status.sigterm().templates, [8].into());
         }
     }
 }

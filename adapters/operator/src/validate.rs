@@ -47,6 +47,34 @@ pub fn validate(fleet: &Value) -> Result<(), String> {
     check_fields(spec, &spec_schema(), "spec")
 }
 
+/// Describes the likely mistakes in a valid Fleet.
+#[must_use]
+pub fn warnings(fleet: &Value) -> Vec<String> {
+    let spec = &fleet["spec"];
+    let (probe, pod) = (&spec["probe"], &spec["template"]["spec"]);
+    let is_signaled = spec["drainBy"] == "SIGTERM";
+    let checks = [
+        (
+            !is_signaled && probe.is_object() && probe["drain"].is_null(),
+            "nothing stops a probed worker from taking tasks, so an old release keeps taking them \
+             until a poll finds it idle; set probe.drain, or drainBy: SIGTERM if the workers finish \
+             their tasks on that signal",
+        ),
+        (
+            is_signaled && pod.is_object() && pod["terminationGracePeriodSeconds"].is_null(),
+            "with drainBy: SIGTERM, tasks get only the default grace period of 30 seconds; set \
+             template.spec.terminationGracePeriodSeconds above the longest task",
+        ),
+        (
+            is_signaled && !spec["busyTimeout"].is_null(),
+            "busyTimeout has no effect on workers that are drained by SIGTERM; the template's \
+             terminationGracePeriodSeconds limits their tasks",
+        ),
+    ];
+    let found = checks.into_iter().filter(|(applies, _)| *applies);
+    found.map(|(_, warning)| warning.to_owned()).collect()
+}
+
 /// Removes the fields that the API server would drop.
 fn prune_nulls(value: &mut Value) {
     match value {

@@ -29,7 +29,11 @@ pub(super) fn for_fleet(view: &mut ReasonView) {
         ),
         Reason::Excess => (
             "the worker is no longer needed, but cannot be removed yet",
-            "wait for draining workers to finish, or raise roll.maxDraining",
+            "wait",
+        ),
+        Reason::MaxDraining => (
+            "busy workers keep taking tasks, because the limit roll.maxDraining is reached",
+            "wait for draining workers to finish, or set roll.maxDraining to none",
         ),
         Reason::WaitingForTasks => (
             &*view.message,

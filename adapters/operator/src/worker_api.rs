@@ -12,7 +12,7 @@ use axum::{
 };
 use evenkeel_core::{
     ExecutorId,
-    observed::{Reporter, Source},
+    observed::{Load, Reporter, Source},
     work::WorkState,
 };
 use evenkeel_http::{
@@ -57,6 +57,8 @@ const POD_IS_READ_ONLY: &str = "the server refuses updates of the pod, without w
     no task; see the Event PodUpdateFailed";
 /// The header with which a process names itself, if its container has several that report.
 const NAME_HEADER: &str = "evenkeel-process";
+/// The header with the number of a worker's tasks. Older operators would refuse a query parameter.
+const TASKS_HEADER: &str = "evenkeel-tasks";
 
 /// Whether a reporter has been recorded on its pod just now.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -300,6 +302,16 @@ impl Origin {
     }
 }
 
+fn load(headers: &HeaderMap) -> Result<Option<Load>, Problem> {
+    let parse = |value: &HeaderValue| {
+        let tasks = value.to_str().ok().and_then(|it| it.trim().parse().ok());
+        let reason = "the header Evenkeel-Tasks must be a whole number";
+        tasks.ok_or_else(|| Problem::new(StatusCode::BAD_REQUEST, reason))
+    };
+    let value = headers.get(TASKS_HEADER).filter(|it| !it.is_empty());
+    Ok(value.map(parse).transpose()?.map(Load::of_tasks))
+}
+
 async fn report(
     State(registry): State<Arc<Registry>>,
     ConnectInfo(peer): ConnectInfo<Peer>,
@@ -330,10 +342,8 @@ async fn report(
     let active = peer.slot.begin_request(Client::Executor(executor));
     let _active = active.ok_or_else(overloaded)?;
     let report = work::parse_query(executor, uri.query().unwrap_or_default())?;
-    let (handle, report) = (
-        &endpoint.handle,
-        report.with_source(origin.source(&headers)),
-    );
+    let report = report.with_source(origin.source(&headers));
+    let (handle, report) = (&endpoint.handle, report.with_load(load(&headers)?));
     let reply = work::reply(handle, report).await?;
     // A slow write must not keep the other workers from reporting.
     drop(permit);

@@ -9,6 +9,7 @@ mod differential;
 mod drains;
 mod hardening;
 mod kit;
+mod releases;
 mod reporters;
 mod restrictions;
 mod secrets;

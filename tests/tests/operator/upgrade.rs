@@ -18,9 +18,7 @@ async fn upgrade_replaces_no_pod() {
     cluster.admin.create_namespace("other").await;
     cluster.sh(&format!("'{released}' crd | kubectl apply -f -"));
     cluster
-        .until_ok(
-            "kubectl explain fleet.spec.template && ! kubectl explain fleet.spec.workerIdentity",
-        )
+        .until_ok("kubectl explain fleet.spec.template && ! kubectl explain fleet.spec.drainBy")
         .await;
     let version = std::process::Command::new(&released)
         .arg("--version")
@@ -51,10 +49,13 @@ async fn upgrade_replaces_no_pod() {
 
     cluster.take_operator().kill().await;
     cluster.sh("evenkeel crd | kubectl apply -f -");
-    cluster
-        .until_ok("kubectl explain fleet.spec.workerIdentity")
-        .await;
+    cluster.until_ok("kubectl explain fleet.spec.drainBy").await;
     cluster.start_operator();
+    // The status of a recent release looks like the new operator's, so it can't show the adoption.
+    let is_served = async || cluster.report(&before[0], "idle").await == "continue";
+    cluster
+        .until("the new operator runs the Fleet", is_served)
+        .await;
     for (namespace, workers) in [("shop", &before), ("other", &silent)] {
         let is_adopted = async || {
             let fleet = cluster.tasks(namespace).await;

@@ -83,7 +83,8 @@ async fn deployment_drives_its_fleet() {
     cluster.plane.start_controller_manager(&[controllers]);
     cluster.sh(&apply("shop", &deployment()));
     cluster.sh(&apply("shop", &referring("tasks")));
-    cluster.sh("kubectl -n shop create service clusterip web --tcp=80");
+    cluster.sh("kubectl -n shop create service clusterip web --tcp=80
+        kubectl -n shop autoscale deployment web --name=scaler --max=5");
     cluster.sh(
         "kubectl -n shop create role guest --verb=create,get --resource=fleets,pods
         kubectl -n shop create rolebinding guest --role=guest --user=guest",
@@ -100,12 +101,62 @@ async fn deployment_drives_its_fleet() {
     // Longer than a step takes. The workers have not reported yet.
     tokio::time::sleep(std::time::Duration::from_secs(6)).await;
     assert_eq!(replicas(&cluster).await, 2);
+    report_conflicts(&cluster).await;
     until_taken_over(&cluster, "ScaledToZero", &[]).await;
     assert_eq!(replicas(&cluster).await, 0);
 
     roll_out_and_back(&cluster).await;
+    fail_on_a_bad_release(&cluster).await;
     pause(&mut cluster).await;
     survive_other_clients(&mut cluster).await;
+}
+
+/// The Deployment still has its replicas.
+async fn report_conflicts(cluster: &Cluster) {
+    let until = async |expected: &str| {
+        let check = async || reason(&cluster.tasks("shop").await, "WorkloadCompatible") == expected;
+        cluster.until(expected, check).await;
+    };
+    until("AutoscalerTargetsDeployment").await;
+    let event =
+        "kubectl -n shop describe fleet tasks | grep 'Warning.*HorizontalPodAutoscaler scaler'";
+    cluster.until_ok(event).await;
+    let validate = format!(
+        "echo '{}' | evenkeel validate - --namespace shop 2>&1",
+        referring("tasks")
+    );
+    assert_has(&cluster.sh(&validate), "HorizontalPodAutoscaler scaler");
+    let patch = |object: &str, spec: Value| {
+        let patch = json!({"spec": spec});
+        cluster.sh(&format!(
+            "kubectl -n shop patch {object} --type=merge -p '{patch}'"
+        ));
+    };
+    let target = json!({"apiVersion": "evenkeel.dev/v1alpha1", "kind": "Fleet", "name": "tasks"});
+    patch("hpa/scaler", json!({"scaleTargetRef": target}));
+    for (strategy, expected) in [
+        ("Recreate", "RecreateStrategy"),
+        ("RollingUpdate", "NoConflicts"),
+    ] {
+        let strategy = json!({"type": strategy, "rollingUpdate": null});
+        patch("deployment/web", json!({"strategy": strategy}));
+        until(expected).await;
+    }
+    assert_eq!(replicas(cluster).await, 2);
+}
+
+/// The workers of the release never report.
+async fn fail_on_a_bad_release(cluster: &Cluster) {
+    let wait = "evenkeel wait tasks -n shop --timeout 2m";
+    cluster.sh(&crate::patch(json!({"roll": {"progressTimeout": "3s"}})));
+    cluster.sh(wait);
+    cluster.sh("kubectl -n shop set image deployment/web worker=worker:bad");
+    assert_has(&cluster.refused(wait), "has failed: RolloutStalled");
+    cluster.sh(&crate::patch(json!({"roll": null})));
+    cluster.sh(&format!(
+        "kubectl -n shop rollout undo deployment/web\n{wait}"
+    ));
+    until_rolled_out(cluster, "worker:1", &[]).await;
 }
 
 async fn roll_out_and_back(cluster: &Cluster) {
@@ -172,6 +223,9 @@ async fn survive_other_clients(cluster: &mut Cluster) {
         until_taken_over(cluster, "NotFound", &workers).await,
         workers
     );
+
+    let failure = cluster.refused("evenkeel wait tasks -n shop");
+    assert_has(&failure, "has failed: Deployment web does not exist");
 
     // The runner must stop at once, or it would replace the pods that the garbage collector deletes.
     cluster.sh("kubectl -n shop delete fleets --all

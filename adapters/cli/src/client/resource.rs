@@ -8,7 +8,7 @@ use crate::{
 use evenkeel::{
     core::{ExecutorId, Name, input::Phase, observed::PodView},
     kube::{KubeCluster, KubeOptions},
-    operator::{FleetClient, FleetClientError},
+    operator::{FleetClient, FleetClientError, Release},
     port::LogParams,
     status::FleetStatus,
 };
@@ -45,17 +45,8 @@ impl ResourceArgs {
             context: self.context.clone(),
             namespace: self.namespace.clone(),
         };
-        if !self.is_set() {
-            return Ok(None);
-        }
-        // Accept `fleet/NAME`, as kubectl does.
-        let name = name.map(|name| name.strip_prefix("fleet/").unwrap_or(name));
-        let name = name.filter(|name| super::local::is_name(name));
-        let name = name.ok_or("the name of a Fleet is required; see `kubectl get fleets`")?;
-        let runtime = runtime().map_err(|error| CliError(Exit::Failed, error.to_string()))?;
-        let cluster = runtime.block_on(KubeCluster::connect(&options, name));
-        let client = FleetClient::new(cluster.map_err(|error| error.to_string())?);
-        Ok(Some(Resource { client, runtime }))
+        let connect = || Resource::connect(&options, name);
+        self.is_set().then(connect).transpose()
     }
 }
 
@@ -96,8 +87,24 @@ pub struct Resource {
 }
 
 impl Resource {
+    /// Returns a client for the Fleet `name`.
+    pub fn connect(options: &KubeOptions, name: Option<&str>) -> Result<Self, CliError> {
+        // Accept `fleet/NAME`, as kubectl does.
+        let name = name.map(|name| name.strip_prefix("fleet/").unwrap_or(name));
+        let name = name.filter(|name| super::local::is_name(name));
+        let name = name.ok_or("the name of a Fleet is required; see `kubectl get fleets`")?;
+        let runtime = runtime().map_err(|error| CliError(Exit::Failed, error.to_string()))?;
+        let cluster = runtime.block_on(KubeCluster::connect(options, name));
+        let client = FleetClient::new(cluster.map_err(|error| error.to_string())?);
+        Ok(Self { client, runtime })
+    }
+
     pub fn status(&self) -> Result<FleetStatus, CliError> {
         Ok(self.runtime.block_on(self.client.status())?)
+    }
+
+    pub fn release(&self) -> Result<Release, CliError> {
+        Ok(self.runtime.block_on(self.client.release())?)
     }
 
     /// Returns the workers, ordered by ID.

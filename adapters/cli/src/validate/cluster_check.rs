@@ -22,7 +22,7 @@ use std::{
 use tokio::sync::Semaphore;
 
 /// Total time allowed for the check.
-const TIMEOUT: Duration = Duration::from_secs(3);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(3);
 /// Maximum number of groups checked concurrently.
 const MAX_CONCURRENT: usize = 8;
 
@@ -79,7 +79,7 @@ pub fn check_pods(args: &ValidateArgs, file: FleetFile, strict_fields: bool) {
     }
 }
 
-fn print_skipped(reason: &dyn std::fmt::Display) {
+pub(super) fn print_skipped(reason: &dyn std::fmt::Display) {
     print::info(&format!(
         "the file was not checked against the cluster: {reason}"
     ));

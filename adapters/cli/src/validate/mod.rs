@@ -2,6 +2,7 @@
 
 pub mod cluster_check;
 pub mod dry_run;
+mod takeover;
 
 use crate::{
     args::{KubeArgs, ValidateArgs},
@@ -25,7 +26,7 @@ pub fn validate(args: &ValidateArgs) -> Result<Exit, CliError> {
     let (name, text) = (stdio::input_name(&args.file), stdio::read_text(&args.file)?);
     let documents = evenkeel_import::documents(&text, &name).unwrap_or_default();
     if documents.iter().any(resembles_fleet) {
-        return validate_fleets(&name, &documents);
+        return validate_fleets(args, &name, &documents);
     }
     let (file, keys) = file::parse_with_keys(&text, &name, args.cluster.map(Into::into))?;
     print_warnings(&file);
@@ -59,7 +60,7 @@ fn validate_fleet(fleet: &Value) -> Result<(), String> {
     operator::validate(fleet)
 }
 
-fn validate_fleets(file: &str, documents: &[Value]) -> Result<Exit, CliError> {
+fn validate_fleets(args: &ValidateArgs, file: &str, documents: &[Value]) -> Result<Exit, CliError> {
     let has_fleet = documents.iter().any(operator::is_fleet);
     let mut text = String::new();
     for fleet in documents.iter().filter(|it| resembles_fleet(it)) {
@@ -72,6 +73,10 @@ fn validate_fleets(file: &str, documents: &[Value]) -> Result<Exit, CliError> {
             continue;
         }
         validate_fleet(fleet).map_err(|error| format!("{file}: Fleet {name}: {error}"))?;
+        let takeover = takeover::warnings(args, fleet, documents);
+        for warning in operator::warnings(fleet).into_iter().chain(takeover) {
+            print::warning(&format!("{file}: Fleet {name}: {}", one_line(&warning)));
+        }
         text += &format!("{file}: valid: Fleet {name}\n");
     }
     Ok(print::text(&text))

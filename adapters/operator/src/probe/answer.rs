@@ -1,8 +1,14 @@
 //! Interprets the body of a probe's response. Errors never quote it, because more users may read a
 //! Fleet than reach its pods.
 
-use super::{Activity, json::Path, metric::Series};
+use super::{
+    Activity,
+    json::Path,
+    metric::{Line, Series},
+    samples::Absence,
+};
 use bytes::Bytes;
+use evenkeel_core::observed::Load;
 use futures::{Stream, TryStreamExt};
 use serde_json::Value;
 use std::pin::pin;
@@ -15,11 +21,24 @@ const MAX_METRICS_BYTES: usize = 16 << 20;
 pub(super) trait Body: Stream<Item = Result<Bytes, String>> {}
 impl<T: Stream<Item = Result<Bytes, String>>> Body for T {}
 
-fn activity(is_idle: bool) -> Activity {
-    match is_idle {
-        true => Activity::Idle,
-        false => Activity::Busy,
-    }
+#[allow(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "the cast saturates"
+)]
+fn busy_with(tasks: f64) -> Activity {
+    Activity::Busy(Some(Load::of_thousandths((tasks * 1000.0).ceil() as u64)))
+}
+
+/// Returns how many tasks a JSON value stands for that does not mean idle.
+fn tasks_in(value: &Value) -> f64 {
+    let count = match value {
+        Value::Number(count) => count.as_f64(),
+        Value::String(text) => text.parse().ok().filter(|it: &f64| it.is_finite()),
+        Value::Array(items) => u32::try_from(items.len()).ok().map(f64::from),
+        _ => None,
+    };
+    count.map_or(1.0, f64::abs)
 }
 
 fn check_size(what: &str, bytes: usize, limit: usize) -> Result<(), String> {
@@ -40,10 +59,9 @@ async fn collect(body: impl Body) -> Result<Vec<u8>, String> {
 
 pub(super) async fn text(body: impl Body, idle_values: &[String]) -> Result<Activity, String> {
     match collect(body).await?.trim_ascii() {
-        text if !idle_values.is_empty() => {
-            Ok(activity(idle_values.iter().any(|it| it.as_bytes() == text)))
-        }
-        b"busy" => Ok(Activity::Busy),
+        text if idle_values.iter().any(|it| it.as_bytes() == text) => Ok(Activity::Idle),
+        _ if !idle_values.is_empty() => Ok(Activity::Busy(None)),
+        b"busy" => Ok(Activity::Busy(None)),
         b"idle" => Ok(Activity::Idle),
         _ => Err(
             "the body is neither `busy` nor `idle`; set probe.json, probe.metric or \
@@ -72,16 +90,26 @@ pub(super) async fn json(
         Value::Array(items) => items.is_empty(),
         Value::Object(fields) => fields.is_empty(),
     };
-    Ok(activity(values.into_iter().all(is_idle)))
+    // With `idleValues`, a number is the code of a state.
+    let tasks = |value| match idle_values {
+        [] => tasks_in(value),
+        _ => 1.0,
+    };
+    let busy = values.into_iter().filter(|value| !is_idle(value));
+    let total = busy.map(tasks).reduce(|sum, tasks| sum + tasks);
+    Ok(total.map_or(Activity::Idle, busy_with))
 }
 
 pub(super) async fn metric(body: impl Body, selector: &Series<'_>) -> Result<Activity, String> {
     let (mut body, mut line, mut size) = (pin!(body), Vec::new(), 0);
-    let mut sum = None;
-    let mut add = |line: &[u8]| {
-        if let Some(value) = selector.value_in(&String::from_utf8_lossy(line)) {
-            *sum.get_or_insert(0.0) += value.abs();
-        }
+    let (mut sum, mut is_declared) = (None, false);
+    let (mut has_other_labels, mut has_other_lines) = (false, false);
+    let mut add = |line: &[u8]| match selector.classify(&String::from_utf8_lossy(line)) {
+        Line::Match(value) => *sum.get_or_insert(0.0) += value.abs(),
+        Line::Declaration => is_declared = true,
+        Line::OtherLabels => has_other_labels = true,
+        Line::Other => has_other_lines = true,
+        Line::Comment => {}
     };
     while let Some(chunk) = body.try_next().await? {
         size += chunk.len();
@@ -97,16 +125,20 @@ pub(super) async fn metric(body: impl Body, selector: &Series<'_>) -> Result<Act
     }
     add(&line);
     match sum {
-        None => Err("no sample matches probe.metric".to_owned()),
+        None if has_other_labels => Ok(Activity::NoSample(Absence::OtherLabels)),
+        None if is_declared => Ok(Activity::NoSample(Absence::Declared)),
+        None if has_other_lines => Ok(Activity::NoSample(Absence::OtherMetrics)),
+        None => Ok(Activity::NoSample(Absence::EmptyPage)),
         Some(sum) if f64::is_nan(sum) => Err("a sample of probe.metric has no number".to_owned()),
-        Some(sum) => Ok(activity(sum == 0.0)),
+        Some(sum) if sum > 0.0 => Ok(busy_with(sum)),
+        Some(_) => Ok(Activity::Idle),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Activity::{Busy, Idle};
+    use Activity::{Idle, NoSample};
     use futures::stream;
 
     /// Returns a body whose chunks end within lines and values.
@@ -125,10 +157,16 @@ mod tests {
                 Ok(Idle),
             ),
             (r#"{"a": []}"#, &[], Ok(Idle)),
-            (r#"{"a": [null, {"id": 1}]}"#, &[], Ok(Busy)),
-            (r#"{"a": [0, 1]}"#, &[], Ok(Busy)),
+            (r#"{"a": [null, {"id": 7}]}"#, &[], Ok(busy_with(1.0))),
+            (r#"{"a": [0, 1]}"#, &[], Ok(busy_with(1.0))),
+            (
+                r#"{"a": [2, "3", [7, 7], true, "nan"]}"#,
+                &[],
+                Ok(busy_with(9.0)),
+            ),
+            (r#"{"a": [7, 9, 0]}"#, &["0"], Ok(busy_with(2.0))),
             (r#"{"a": ["FREE", true]}"#, &["FREE", "true"], Ok(Idle)),
-            (r#"{"a": [null]}"#, &["FREE"], Ok(Busy)),
+            (r#"{"a": [null]}"#, &["FREE"], Ok(busy_with(1.0))),
             (r#"{"b": []}"#, &[], Err(r#"the JSON has no field "a""#)),
             (r#"{"a": ["#, &[], Err("the body is not JSON")),
         ] {
@@ -144,9 +182,12 @@ mod tests {
         let long = format!("tasks 0\n{}", "x".repeat(MAX_BUFFERED_BYTES + 1));
         for (text, expected) in [
             ("other 5\ntasks{a=\"1\"} 0\ntasks{a=\"2\"} 0\n", Some(Idle)),
-            ("tasks{a=\"1\"} 0\ntasks{a=\"2\"} 0.5", Some(Busy)),
-            ("tasks{a=\"1\"} -1\ntasks{a=\"2\"} 1\n", Some(Busy)),
-            ("# HELP tasks 0\nother 0\n", None),
+            ("tasks{a=\"1\"} 0\ntasks{a=\"2\"} 0.5", Some(busy_with(0.5))),
+            ("tasks 1e-9", Some(busy_with(0.001))),
+            (
+                "tasks{a=\"1\"} -1\ntasks{a=\"2\"} 1\n",
+                Some(busy_with(2.0)),
+            ),
             ("tasks NaN\n", None),
             (&long, None),
         ] {
@@ -155,6 +196,23 @@ mod tests {
                 expected,
                 "{text:.80}"
             );
+        }
+    }
+
+    #[tokio::test]
+    async fn page_without_a_sample_shows_what_it_has_instead() {
+        let selector = Series::parse(r#"tasks{a="1"}"#).expect("a selector");
+        for (text, expected) in [
+            ("# TYPE tasks gauge\r\nother 1\n", Absence::Declared),
+            ("# TYPE tasks gauge\ntasks{a=\"2\"} 1", Absence::OtherLabels),
+            ("# TYPE tasks summary\ntasks_count 1", Absence::OtherMetrics),
+            ("# TYPE tasks2 gauge\ntasks2 1", Absence::OtherMetrics),
+            ("<html>", Absence::OtherMetrics),
+            ("# HELP tasks gauge\n\n# EOF\n", Absence::EmptyPage),
+            ("", Absence::EmptyPage),
+        ] {
+            let activity = metric(body(text), &selector).await;
+            assert_eq!(activity, Ok(NoSample(expected)), "{text}");
         }
     }
 }

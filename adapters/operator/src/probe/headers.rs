@@ -53,6 +53,11 @@ impl Header {
         }
     }
 
+    /// Returns whether the header is a credential, or takes its value from a Secret.
+    pub fn is_secret(&self) -> bool {
+        self.value_from.is_some() || self.is_credential()
+    }
+
     pub fn is_credential(&self) -> bool {
         let name = self.name.to_lowercase();
         CREDENTIAL_WORDS.iter().any(|word| name.contains(word))

@@ -8,6 +8,18 @@ pub(super) struct Series<'a> {
     labels: Vec<(&'a str, &'a str)>,
 }
 
+/// The meaning of one line of a page for a selector.
+pub(super) enum Line {
+    Match(f64),
+    /// The line `# TYPE NAME gauge` for the selector's name.
+    Declaration,
+    /// A sample with the selector's name that lacks one of its labels.
+    OtherLabels,
+    /// Any other comment, or an empty line.
+    Comment,
+    Other,
+}
+
 fn split_name(text: &str) -> Option<(&str, &str)> {
     let end = text.find(|c: char| !c.is_ascii_alphanumeric() && c != '_' && c != ':');
     let (name, rest) = text.split_at(end.unwrap_or(text.len()));
@@ -49,8 +61,26 @@ impl<'a> Series<'a> {
         Some((Self { name, labels }, rest))
     }
 
+    pub fn classify(&self, line: &str) -> Line {
+        let line = line.trim();
+        match self.value_in(line) {
+            Some(value) => Line::Match(value),
+            None if line
+                .split_whitespace()
+                .eq(["#", "TYPE", self.name, "gauge"]) =>
+            {
+                Line::Declaration
+            }
+            None if line.is_empty() || line.starts_with('#') => Line::Comment,
+            None if split_name(line).is_some_and(|(name, _)| name == self.name) => {
+                Line::OtherLabels
+            }
+            None => Line::Other,
+        }
+    }
+
     /// Returns the value of a line that this selector matches. An unreadable one is NaN.
-    pub fn value_in(&self, line: &str) -> Option<f64> {
+    fn value_in(&self, line: &str) -> Option<f64> {
         if split_name(line.trim_start())?.0 != self.name {
             return None;
         }

@@ -1,18 +1,24 @@
 //! Asks a worker that cannot report whether it is busy, and asks it to take no more tasks, with HTTP
 //! requests to its pod.
 
+mod accepted;
 mod answer;
 mod connector;
 mod headers;
 mod json;
 mod metric;
+mod samples;
 
-pub(super) use headers::Secrets;
+pub(super) use self::{
+    accepted::{Accepted, Candidates},
+    headers::Secrets,
+    samples::Samples,
+};
 
-use self::{connector::CONNECTOR, headers::Header, json::Path, metric::Series};
+use self::{connector::CONNECTOR, headers::Header, json::Path, metric::Series, samples::Absence};
 use super::pods::Pods;
 use bytes::Bytes;
-use evenkeel_core::operator::probes::Answer;
+use evenkeel_core::{observed::Load, operator::probes::Answer};
 use futures::{StreamExt, TryStreamExt, future::ready};
 use http::{Method, Request, Uri, header, uri::PathAndQuery};
 use http_body_util::{BodyExt, Empty};
@@ -35,13 +41,22 @@ const SETTLE_TIME: Duration = Duration::from_secs(2);
 const CANNOT_CONNECT: &str = "cannot connect";
 const REFUSED: &str = "cannot connect, because nothing listens at the port";
 const NO_RESPONSE: &str = "no response";
+const CLOSED: &str = "the connection was closed without a response";
+/// The statuses with which a proxy says that it cannot connect to its server.
+const NO_UPSTREAM: [&str; 2] = [
+    "HTTP status 502 Bad Gateway",
+    "HTTP status 503 Service Unavailable",
+];
 const UNCONFIRMED: &str = "cannot confirm that the pod has this address";
 
 /// A worker's response to a probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Activity {
-    Busy,
+    /// The worker has a task. Only JSON and metrics show its load.
+    Busy(Option<Load>),
     Idle,
+    /// The page has no sample of the probe's metric.
+    NoSample(Absence),
 }
 
 /// A failed request.
@@ -67,6 +82,7 @@ impl Failure {
             REFUSED => Answer::Refused,
             CANNOT_CONNECT | UNCONFIRMED => Answer::Missing,
             cause if cause.starts_with(NO_RESPONSE) => Answer::Missing,
+            cause if cause == CLOSED || NO_UPSTREAM.contains(&cause) => Answer::NoUpstream,
             _ => Answer::Invalid,
         }
     }
@@ -144,6 +160,16 @@ fn has_cause(error: &(dyn Error + 'static), kind: io::ErrorKind) -> bool {
 
 fn is_tls_error(error: &(dyn Error + 'static)) -> bool {
     causes(error).any(<dyn Error>::is::<rustls::Error>)
+}
+
+/// Returns whether the server has closed the connection without sending anything.
+fn is_closed(error: &(dyn Error + 'static)) -> bool {
+    use io::ErrorKind::{BrokenPipe, ConnectionReset, UnexpectedEof};
+    let mut http = causes(error).filter_map(|error| error.downcast_ref::<hyper::Error>());
+    http.any(|error| error.is_incomplete_message() || error.is_canceled())
+        || [BrokenPipe, ConnectionReset, UnexpectedEof]
+            .into_iter()
+            .any(|kind| has_cause(error, kind))
 }
 
 /// Replaces the name of a port with its number in `template`.
@@ -268,6 +294,20 @@ impl Probe {
         self.drain.is_some()
     }
 
+    /// Identifies the samples that the probe reads, if it reads a metric.
+    pub fn series(&self) -> Option<String> {
+        let metric = self.metric.as_deref()?;
+        Some(format!("{}{} {metric}", self.port, self.path))
+    }
+
+    /// Returns the failure for a page whose lack of a sample does not mean zero.
+    pub fn no_sample(&self, ip: &str) -> Failure {
+        Failure {
+            request: format!("the probe of {ip}:{}{}", self.port, self.path),
+            cause: "no sample matches probe.metric".to_owned(),
+        }
+    }
+
     /// Polls the pod at `ip`. Fails unless its response shows in time whether it is busy.
     pub async fn poll(&self, ip: IpAddr) -> Result<Activity, Failure> {
         let address = SocketAddr::new(ip, self.port.get());
@@ -334,6 +374,7 @@ impl Probe {
                 return Err(REFUSED.to_owned());
             }
             Err(error) if is_tls_error(&error) => return Err("the TLS handshake failed".to_owned()),
+            Err(error) if is_closed(&error) => return Err(CLOSED.to_owned()),
             Err(error) if error.is_connect() => return Err(CANNOT_CONNECT.to_owned()),
             Err(_) => return Err("the connection broke, or does not use HTTP".to_owned()),
         };
@@ -375,7 +416,7 @@ mod tests {
             .route("/error", get(async || (StatusCode::BAD_GATEWAY, "idle")));
         tokio::spawn(axum::serve(listener, router).into_future());
         for (path, expected) in [
-            ("/busy", Some(Activity::Busy)),
+            ("/busy", Some(Activity::Busy(None))),
             ("/idle", Some(Activity::Idle)),
             ("/other", None),
             ("/long", None),
@@ -402,6 +443,35 @@ mod tests {
         assert_eq!(answer().await, Answer::Missing);
         drop(listener);
         assert_eq!(answer().await, Answer::Refused);
+    }
+
+    #[tokio::test]
+    async fn proxy_without_its_server_is_distinguished_from_a_wrong_probe() {
+        use tokio::io::{AsyncReadExt, AsyncWriteExt};
+        for (response, expected) in [
+            (None, Answer::NoUpstream),
+            (Some(""), Answer::NoUpstream),
+            (Some("HTTP/1.1 502 x\r\n\r\n"), Answer::NoUpstream),
+            (Some("HTTP/1.1 503 x\r\n\r\n"), Answer::NoUpstream),
+            (Some("HTTP/1.1 504 x\r\n\r\n"), Answer::Invalid),
+            (Some("HTTP/1.1 404 x\r\n\r\n"), Answer::Invalid),
+            (Some("-ERR unknown command\r\n"), Answer::Invalid),
+        ] {
+            let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await;
+            let listener = listener.expect("a free port");
+            let address = listener.local_addr().expect("an address");
+            tokio::spawn(async move {
+                let (mut stream, _) = listener.accept().await.expect("a connection");
+                if let Some(response) = response {
+                    let _ = stream.read(&mut [0; 1024]).await;
+                    let _ = stream.write_all(response.as_bytes()).await;
+                }
+            });
+            let probe = Probe::parse(&json!({"port": address.port()}), &Value::Null);
+            let failure = probe.expect("valid").poll(address.ip()).await;
+            let failure = failure.expect_err("no valid answer");
+            assert_eq!(failure.answer(), expected, "{response:?}: {failure}");
+        }
     }
 
     #[test]

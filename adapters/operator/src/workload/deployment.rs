@@ -44,10 +44,24 @@ pub(super) struct Spec {
     pub replicas: u64,
     #[serde(default)]
     pub paused: bool,
+    #[serde(default)]
+    strategy: Strategy,
     pub template: Box<RawValue>,
 }
 
-pub(super) fn path((namespace, name): &Key) -> String {
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct Strategy {
+    r#type: String,
+}
+
+impl Spec {
+    pub fn is_recreate(&self) -> bool {
+        self.strategy.r#type == "Recreate"
+    }
+}
+
+pub(crate) fn path((namespace, name): &Key) -> String {
     format!("/apis/apps/v1/namespaces/{namespace}/deployments/{name}")
 }
 

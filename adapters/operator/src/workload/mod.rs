@@ -1,23 +1,30 @@
 //! `workloadRef`: takes a Fleet's template from a Deployment, and scales that Deployment down once
 //! the Fleet's workers can replace its pods.
 
+mod conflicts;
 mod deployment;
 mod spec;
 mod status;
 mod template;
 
+pub use self::{conflicts::takeover_warnings, template::adapt_template};
 pub(super) use self::{
+    deployment::path as deployment_path,
     spec::{PAUSED, reference},
-    status::{TakenOver, WorkloadStatus, capacity},
+    status::{WorkloadConditions, WorkloadStatus, capacity},
 };
-pub use template::adapt_template;
 
-use self::deployment::{BareDeployment, Deployment, Version};
+use self::{
+    conflicts::{Autoscaler, BareAutoscaler},
+    deployment::{BareDeployment, Deployment, Version},
+    status::Verdict,
+};
 use super::{
     Context,
     events::Events,
     resource::Key,
     shared_watch::{SharedWatch, State},
+    status::{COMPATIBLE, TAKEN_OVER},
 };
 use evenkeel_core::operator::{
     references::References,
@@ -25,7 +32,7 @@ use evenkeel_core::operator::{
 };
 use evenkeel_kube::shared::objects::{ObjectError, Objects};
 use evenkeel_port::util::lock;
-use kube::Api;
+use kube::{Api, Resource, core::NamespaceResourceScope};
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 use std::{future::pending, sync::Arc, time::Duration};
@@ -39,11 +46,14 @@ use tokio::{
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
 /// Delay before a failed request is repeated.
 const RETRY_DELAY: Duration = Duration::from_secs(10);
+/// How long a takeover waits for the list of the autoscalers.
+const AUTOSCALERS_TIMEOUT: Duration = Duration::from_secs(15);
 const ENABLE: &str = "install the operator's chart with --set workloadRef=true";
 
 /// The state that all Fleets share. The watch keeps only each Deployment's name and version.
 pub(super) struct Workloads {
     versions: SharedWatch<Version>,
+    autoscalers: SharedWatch<Autoscaler>,
     pub references: watch::Sender<References>,
 }
 
@@ -51,18 +61,29 @@ impl Workloads {
     pub fn new() -> Self {
         Self {
             versions: SharedWatch::new(),
+            autoscalers: SharedWatch::new(),
             references: watch::Sender::default(),
         }
     }
 
-    /// Follows the Deployments in `namespace`, or in all namespaces. Never returns.
+    /// Follows the Deployments and their autoscalers in `namespace`, or in all namespaces. Never returns.
     pub async fn run(&self, objects: &Objects, namespace: Option<&str>) {
-        let api: Api<BareDeployment> = match namespace {
-            Some(namespace) => Api::namespaced(objects.read_only_client(), namespace),
-            None => Api::all(objects.read_only_client()),
-        };
         let version = |it: BareDeployment| Some(Version::of(&it.metadata));
-        self.versions.run(api, version).await;
+        let autoscalers: Api<BareAutoscaler> = api(objects, namespace);
+        tokio::join!(
+            self.versions.run(api(objects, namespace), version),
+            self.autoscalers.run(autoscalers, Autoscaler::of_hpa),
+        );
+    }
+}
+
+fn api<K>(objects: &Objects, namespace: Option<&str>) -> Api<K>
+where
+    K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
+{
+    match namespace {
+        Some(namespace) => Api::namespaced(objects.read_only_client(), namespace),
+        None => Api::all(objects.read_only_client()),
     }
 }
 
@@ -79,6 +100,10 @@ struct Reference {
     key: Key,
     versions: watch::Receiver<State<Version>>,
     references: watch::Receiver<References>,
+    autoscalers: watch::Receiver<State<Autoscaler>>,
+    created_at: Instant,
+    /// The message of the latest Event about conflicts, which is empty if they have ended.
+    reported_conflicts: String,
     /// The shared state when it was last checked.
     seen: Option<Shared>,
     /// Whether the Deployment has to be read again, even if that state stays the same.
@@ -99,6 +124,25 @@ impl Reference {
         let references = self.references.borrow_and_update();
         let holder = references.holder(&self.key).map(str::to_owned);
         Shared { version, holder }
+    }
+
+    /// Returns the condition `WorkloadCompatible`, or `None` if it is not known yet.
+    fn compatibility(&self, fleet: &str) -> Option<Verdict> {
+        let is_recreate = self.deployment.as_ref().ok()?.spec.is_recreate();
+        let ((namespace, name), state) = (&self.key, self.autoscalers.borrow());
+        let (all, problem) = match &*state {
+            State::Known(all) => (Some(all), None),
+            State::Forbidden(message) => (None, Some(format!("{message}; {ENABLE}"))),
+            State::Unknown if self.created_at.elapsed() < AUTOSCALERS_TIMEOUT => return None,
+            State::Unknown => (None, Some("see the operator's log".to_owned())),
+        };
+        let start = (namespace.clone(), String::new());
+        let local = all.map(|all| all.range(start..)).into_iter().flatten();
+        let local = local.take_while(|((other, _), _)| other == namespace);
+        let mut found = conflicts::find((fleet, name), is_recreate, local.map(|(_, it)| it));
+        let unchecked = |problem| format!("cannot list the HorizontalPodAutoscalers: {problem}");
+        found.extend(problem.map(|it| ("AutoscalersUnknown", unchecked(it))));
+        Some(conflicts::verdict(found))
     }
 
     /// Reads the Deployment, unless nothing has changed since the last read.
@@ -244,6 +288,9 @@ impl Workload {
             key: (self.fleet.0.clone(), name.to_owned()),
             versions: workloads.versions.subscribe(),
             references: workloads.references.subscribe(),
+            autoscalers: workloads.autoscalers.subscribe(),
+            created_at: Instant::now(),
+            reported_conflicts: String::new(),
             seen: None,
             is_outdated: true,
             deployment: Err(("Starting", String::new())),
@@ -280,13 +327,34 @@ impl Workload {
         }
     }
 
-    /// Starts the next step of the takeover, and returns the Fleet's condition about it. `fleet`
-    /// describes its workers, if they are known, and `stored` is what its status has stored.
+    /// Reports what the takeover breaks, starts its next step, and returns the Fleet's conditions about
+    /// both. `fleet` describes its workers, if they are known, and `stored` is what its status has stored.
     pub fn advance(
         &mut self,
         fleet: Option<Capacity>,
         stored: Option<&WorkloadStatus>,
-    ) -> Option<TakenOver> {
+    ) -> WorkloadConditions {
+        let Some(reference) = &mut self.reference else {
+            return Vec::new();
+        };
+        let compatible = reference.compatibility(&self.fleet.1);
+        if let Some((is_true, reason, message)) = &compatible {
+            if !is_true && *message != reference.reported_conflicts {
+                self.events.warn(reason, message);
+            }
+            reference.reported_conflicts.clone_from(message);
+        }
+        // No step is taken before the conflicts have been reported.
+        let taken_over = self.take_over(fleet, stored.filter(|_| compatible.is_some()));
+        let all = [(TAKEN_OVER, taken_over), (COMPATIBLE, compatible)].into_iter();
+        all.filter_map(|(kind, it)| Some((kind, it?))).collect()
+    }
+
+    fn take_over(
+        &mut self,
+        fleet: Option<Capacity>,
+        stored: Option<&WorkloadStatus>,
+    ) -> Option<Verdict> {
         let reference = self.reference.as_ref()?;
         let deployment = match &reference.deployment {
             Ok(deployment) => deployment,

@@ -20,8 +20,12 @@ pub(crate) struct WorkloadStatus {
     pub takeover: Takeover,
 }
 
-/// The status, the reason and the message of the condition `TakenOver`.
-pub(crate) type TakenOver = (bool, &'static str, String);
+/// The status, the reason and the message of a condition.
+pub(crate) type Verdict = (bool, &'static str, String);
+
+/// The known conditions about a Fleet's Deployment, each with its type. It is empty only for a Fleet
+/// without a Deployment.
+pub(crate) type WorkloadConditions = Vec<(&'static str, Verdict)>;
 
 /// Returns how many of the Deployment's pods a fleet can replace, if that is known. Workers that don't
 /// report may be unable to get a task, so they count only if the Fleet does not wait for reports.
@@ -40,7 +44,7 @@ pub(crate) fn capacity(observation: &Observation, needs_reports: bool) -> Option
 }
 
 /// Describes the latest `step` of the takeover of a Deployment that has these `replicas`.
-pub(super) fn describe(status: &WorkloadStatus, replicas: u64, step: Step) -> TakenOver {
+pub(super) fn describe(status: &WorkloadStatus, replicas: u64, step: Step) -> Verdict {
     let (name, total) = (&status.name, status.takeover.replicas.max(replicas));
     match step {
         Step::Complete => (true, "ScaledToZero", String::new()),
