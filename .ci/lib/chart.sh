@@ -22,5 +22,12 @@ prepare_chart_tests() {
   [ -n "${EVENKEEL_BIN-}" ] || use_release_binary
 }
 
+# install_temporal: adds Temporal's SDK to the Python of prepare_chart_tests, and puts its development server on the PATH.
+install_temporal() {
+  pip install -q temporalio
+  [ -x target/temporal/bin/temporal ] || micromamba create -q -y -p "$PWD/target/temporal" -c conda-forge temporalio-cli
+  export PATH=$PWD/target/temporal/bin:$PATH
+}
+
 # chart_tests PYTEST-ARGUMENT...: runs tests of adapters/helm/tests on $NODES real nodes, by default one.
 chart_tests() { tests/node/up.sh -n "${NODES:-1}" pytest -v -p no:cacheprovider adapters/helm/tests "$@"; }

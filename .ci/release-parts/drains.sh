@@ -4,9 +4,8 @@ source .ci/lib/common.sh
 source .ci/lib/chart.sh
 
 prepare_chart_tests
-pip install -q temporalio
-[ -x target/temporal/bin/temporal ] || micromamba create -q -y -p "$PWD/target/temporal" -c conda-forge temporalio-cli
+install_temporal
 install_packages chromium chromedriver=chromium-driver mvn=maven
-export PATH=$PWD/target/temporal/bin:$PATH SELENIUM=$PWD/target/selenium/jars
+export SELENIUM=$PWD/target/selenium/jars
 mvn -q -B -f adapters/helm/tests/selenium.pom dependency:copy-dependencies -DoutputDirectory="$SELENIUM"
 NODES=3 chart_tests -s -k 'drains or examples'
