@@ -49,6 +49,11 @@ impl Config {
         self.rules_version >= 2
     }
 
+    /// SERVICE: `max_draining` also counted the workers of a scale-in, and had no reason of its own.
+    pub(crate) fn limits_only_rollout_drains(&self) -> bool {
+        self.rules_version >= 3
+    }
+
     /// SHRINK-2: a lower target removed ready executors while others were still starting.
     pub(crate) fn keeps_serving_executors(&self) -> bool {
         self.rules_version >= 3
