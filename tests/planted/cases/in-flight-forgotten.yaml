@@ -1,0 +1,124 @@
+# A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE
+format: 1
+seed: 17197995382831595791
+lasts: 600000
+lease: true
+owner: true
+config: {"ending":{"keep_finished":true,"missing_tolerance":5000,"overdue_after":5000},"engine":"none","failing":{"backoff_first":0,"backoff_max":60000,"failure_window":1125899906842624,"healthy_after":0,"max_failures":3,"quota_retry":2000,"quota_retry_max":30000,"rejection_retries":0,"short_life":null},"groups":{"a":{"before_loss":true,"claims":null,"max_pending":null,"more_memory_timeout":300000,"replace":"after_termination","resize":null,"roll":{"at_once":2,"every":null,"max_unavailable":1000,"min_tasks":0,"on_change":true,"policy":"lowest_id","progress_timeout":null,"wait_for_ready":true},"shrink":{"idle":{"timeout":60000}}}},"growing":{"avoid_nodes":{"after":1,"lasts":60000,"most":2},"avoided_node_timeout":null,"image_pull_patience":20000,"image_pull_timeout":600000,"start_timeout":60000},"living":{"lease_duration":60000},"other_groups":{"before_loss":false,"max_pending":4,"replace":"after_termination","resize":{"max":null,"percent":10,"threshold":90},"roll":{"policy":"lowest_id"}},"seed":2406176287,"seeing":{"relist_every":60000,"watch_silence":75000},"shrinking":{"drain_timeout":60000,"max_deletes":{"every":60000,"size":1}}}
+cluster: {"grace":30,"latency":5,"nodes":2,"pods-per-node":110,"schedule":1,"start":8000,"stop":50}
+groups: {"a":{"sidecar":true,"target":1}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":false}
+ends: "delete"
+absurd: true
+happenings:
+  - {"at":505,"call":{"fate":{"lands-late":60000},"verb":"watch"}}
+  - {"at":11461,"wish":{"template":{"group":"a","version":0}}}
+  - {"at":20333,"pod":{"fate":"event-lost","pod":75}}
+  - {"at":25699,"watch-stall":null}
+  - {"at":30790,"clock-jump":-2949939}
+  - {"at":37007,"call":{"fate":{"server-error":500},"verb":"list"}}
+  - {"at":37411,"report":{"pod":96,"report":"unhealthy"}}
+  - {"at":39359,"crash":{"back":1000,"elsewhere":false}}
+  - {"at":44947,"stranger":{"executor":{"ahead":0,"group":"a","sequence":1000133}}}
+  - {"at":50047,"engine":{"twice":69090}}
+  - {"at":70785,"second-owner":104979}
+  - {"at":73186,"quota":{"lasts":93623,"pods":6}}
+  - {"at":75338,"call":{"fate":"quota-race","verb":"create"}}
+  - {"at":82922,"call":{"fate":"not-sent","verb":"create"}}
+  - {"at":88391,"replica-lag":{"by":4393,"lasts":139304}}
+  - {"at":94680,"watch-shuffle":{"by":10542,"lasts":105105}}
+  - {"at":108950,"late-engine":{"by":15336,"lasts":140718}}
+  - {"at":108951,"crash":{"back":1000,"elsewhere":false}}
+  - {"at":110123,"crash":{"back":20000,"elsewhere":false}}
+  - {"at":111049,"late-engine":{"by":12617,"lasts":109961}}
+  - {"at":111853,"crash":{"back":0,"elsewhere":false}}
+  - {"at":113373,"late-engine":{"by":12698,"lasts":299887}}
+  - {"at":113374,"crash":{"back":20000,"elsewhere":false}}
+  - {"at":122558,"wish":{"target":{"group":"a","target":7}}}
+  - {"at":122800,"call":{"fate":{"lands-late":45000},"verb":"create"}}
+  - {"at":131106,"quota":{"lasts":262584,"pods":1}}
+  - {"at":133240,"wish":{"target":{"group":"a","target":4}}}
+  - {"at":133607,"crash":{"back":0,"elsewhere":false}}
+  - {"at":139603,"watch-stall":null}
+  - {"at":144913,"pod":{"fate":{"finalizer":11210},"pod":16}}
+  - {"at":159397,"report":{"pod":100,"report":"busy"}}
+  - {"at":163052,"sidecar":{"exit_code":0,"pod":55}}
+  - {"at":170487,"call":{"fate":{"throttled":null},"verb":"create"}}
+  - {"at":174393,"wish":{"remove":"a"}}
+  - {"at":180865,"second-owner":70846}
+  - {"at":181785,"call":{"fate":"not-sent","verb":"create"}}
+  - {"at":194367,"wish":{"template":{"group":"a","version":1}}}
+  - {"at":197768,"pod":{"fate":"event-lost","pod":88}}
+  - {"at":198157,"report":{"pod":86,"report":{"metric":{"name":"tasks","value":70}}}}
+  - {"at":199199,"call":{"fate":{"server-error":500},"verb":"list"}}
+  - {"at":201616,"call":{"fate":{"twice":7328},"verb":"delete"}}
+  - {"at":204360,"wish":{"suspend":true}}
+  - {"at":205817,"wish":{"suspend":true}}
+  - {"at":208545,"clock-jump":-609526}
+  - {"at":215277,"call":{"fate":{"throttled":null},"verb":"list"}}
+  - {"at":217006,"gated":2030631}
+  - {"at":223360,"stranger":{"name":1}}
+  - {"at":224177,"kubelet-rejects":2}
+  - {"at":224604,"stranger":{"executor":{"ahead":-1,"group":"a","sequence":1000774}}}
+  - {"at":225407,"replica-lag":{"by":19766,"lasts":60732}}
+  - {"at":227354,"wish":{"target":{"group":"a","target":6}}}
+  - {"at":232110,"webhook":35217}
+  - {"at":238408,"call":{"fate":{"lands-late":34279},"verb":"watch"}}
+  - {"at":245754,"report":{"pod":100,"report":{"disrupted":7450}}}
+  - {"at":247360,"wish":{"target":{"group":"a","target":5}}}
+  - {"at":249765,"second-owner":16059}
+  - {"at":287043,"call":{"fate":{"throttled":1000},"verb":"list"}}
+  - {"at":288896,"sidecar":{"exit_code":1,"pod":94}}
+  - {"at":288900,"call":{"fate":{"throttled":15000},"verb":"create"}}
+  - {"at":290796,"quota":{"lasts":182143,"pods":1}}
+  - {"at":290888,"wish":{"suspend":false}}
+  - {"at":294929,"call":{"fate":{"lands-late":54518},"verb":"create"}}
+  - {"at":301629,"second-owner":131348}
+  - {"at":307852,"unknown":{"incarnation":3,"sequence":18}}
+  - {"at":327830,"call":{"fate":{"lands-late":60000},"verb":"lease"}}
+  - {"at":330973,"watch-stall":null}
+  - {"at":331485,"wish":{"suspend":true}}
+  - {"at":337190,"call":{"fate":{"lands-late":77980},"verb":"patch"}}
+  - {"at":364520,"call":{"fate":"unauthorized","verb":"lease"}}
+  - {"at":372119,"wish":{"suspend":false}}
+  - {"at":382074,"wish":{"remove":"a"}}
+  - {"at":384150,"outage":131266}
+  - {"at":385191,"wish":{"remove":"a"}}
+  - {"at":386866,"kubelet-rejects":3}
+  - {"at":387048,"wish":{"remove":"a"}}
+  - {"at":389907,"wish":{"target":{"group":"a","target":6}}}
+  - {"at":391770,"claim-deleted":7}
+  - {"at":395796,"report":{"pod":90,"report":{"idle":0}}}
+  - {"at":396381,"report":{"pod":123,"report":{"idle":0}}}
+  - {"at":400661,"pod":{"fate":"preempted","pod":67}}
+  - {"at":402315,"wish":{"suspend":true}}
+  - {"at":409021,"pod":{"fate":"evicted-by-node","pod":25}}
+  - {"at":414525,"wish":{"suspend":false}}
+  - {"at":416128,"watch-close":null}
+  - {"at":416139,"watch-close":null}
+  - {"at":416164,"outage":137569}
+  - {"at":417926,"outage":288361}
+  - {"at":418762,"pod":{"fate":"preempted","pod":252}}
+  - {"at":419196,"outage":230834}
+  - {"at":419628,"report":{"pod":123,"report":"unhealthy"}}
+  - {"at":425591,"claim-deleted":12}
+  - {"at":432244,"wish":{"template":{"group":"a","version":1}}}
+  - {"at":432885,"engine":{"twice":101700}}
+  - {"at":433925,"watch-stall":null}
+  - {"at":451955,"webhook":29456}
+  - {"at":453023,"call":{"fate":"not-sent","verb":"delete"}}
+  - {"at":453727,"call":{"fate":"request-lost","verb":"list"}}
+  - {"at":456652,"late-engine":{"by":17984,"lasts":63284}}
+  - {"at":456653,"crash":{"back":1000,"elsewhere":false}}
+  - {"at":465021,"call":{"fate":{"twice":40289},"verb":"create"}}
+  - {"at":481221,"clock-jump":-2923574}
+  - {"at":484377,"sidecar":{"exit_code":0,"pod":65}}
+  - {"at":516432,"wish":{"template":{"group":"a","version":2}}}
+  - {"at":517279,"call":{"fate":"invalid","verb":"create"}}
+  - {"at":518705,"wish":{"template":{"group":"a","version":1}}}
+  - {"at":520345,"wish":{"template":{"group":"a","version":2}}}
+  - {"at":529804,"gated":5063061}
+  - {"at":537026,"wish":{"suspend":true}}
+  - {"at":539866,"kubelet-rejects":4}
+  - {"at":540587,"call":{"fate":"invalid","verb":"create"}}
+  - {"at":588261,"wish":{"target":{"group":"a","target":6}}}

@@ -1,0 +1,13 @@
+# A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE
+format: 1
+seed: 13955747299637454116
+lasts: 61240
+lease: true
+owner: false
+config: {"jitter":false,"seed":3476624965}
+cluster: {"grace":30,"latency":5,"nodes":3,"pods-per-node":110,"schedule":16,"start":2000,"stop":1000}
+groups: {"b":{"sidecar":false,"target":1}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
+happenings:
+  - {"at":52000,"rejecting":297059}
+  - {"at":61000,"report":{"pod":176,"report":"kill"}}
