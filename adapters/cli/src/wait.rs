@@ -25,7 +25,8 @@ Examples:
 
   # Roll a bad release back
   helm upgrade shop ./chart -n shop
-  evenkeel wait tasks -n shop --timeout 5m || { helm rollback shop -n shop; exit 1; }
+  evenkeel wait tasks -n shop --timeout 5m ||
+    { helm rollback shop -n shop; exit 1; }
 
 A release is complete once its workers are available and no older worker takes
 tasks. The command does not wait for the running tasks of older workers. It
