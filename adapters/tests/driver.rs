@@ -200,7 +200,7 @@ done
                 .filter(|line| line.starts_with(notice))
                 .count()
         };
-        assert_eq!([count("Started"), count("Lost")], [2, 2], "{notices}");
+        assert_eq!([count("started"), count("lost")], [2, 2], "{notices}");
     }
 
     #[test]
