@@ -38,7 +38,8 @@ impl Section {
 #[test]
 fn generated_cases_vary_every_config_option() {
     let mut sections = BTreeMap::<String, Section>::new();
-    for seed in 0..300 {
+    // The rarest options are set in about one test case in 200.
+    for seed in 0..2000 {
         let case = generate::test_case(seed, Some(Size::Small), &Mix::Swarm);
         let config = serde_json::to_value(&case.config).expect("config should serialize");
         for (name, options) in config.as_object().expect("config should be a JSON object") {
