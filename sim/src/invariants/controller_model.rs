@@ -577,7 +577,8 @@ impl ControllerModel {
                 maybe_set_aside: true,
             };
         if maybe_set_aside {
-            record.before_suspect_list = Some((record.observed_revision, record.end.clone()));
+            let (observed, end) = (record.observed_revision, record.end.clone());
+            record.before_suspect_list = Some((observed, end, record.create_confirmed));
         }
         record.observed_revision = Some(view.revision);
         if !maybe_set_aside {

@@ -67,10 +67,10 @@ pub struct ExecutorRecord {
     /// (SHRINK-5).
     #[serde(rename = "gone_doubted")]
     pub(super) gone_unconfirmed: bool,
-    /// The observed revision and end from before such an unconfirmed list. They are restored if the
-    /// list was set aside.
+    /// The observed revision, the end and `create_confirmed` from before such an unconfirmed list.
+    /// They are restored if the list was set aside.
     #[serde(rename = "before_doubt")]
-    pub(super) before_suspect_list: Option<(Option<Revision>, Option<End>)>,
+    pub(super) before_suspect_list: Option<(Option<Revision>, Option<End>, bool)>,
     /// Whether the pod was never observed, and was missing from a list that was requested after its
     /// create got a response.
     #[serde(rename = "lacked")]

@@ -35,9 +35,10 @@ impl ControllerModel {
             if gone && set_aside {
                 (record.gone, record.gone_by_list, record.end) = (false, false, None);
             }
-            if let Some((observed, end)) = before
+            if let Some((observed, end, create_confirmed)) = before
                 && set_aside
             {
+                record.create_confirmed = create_confirmed;
                 (record.observed_revision, record.end, record.end_unconfirmed) =
                     (observed, end, false);
             }
