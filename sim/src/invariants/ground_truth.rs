@@ -355,7 +355,7 @@ impl GroundTruth {
         if let (Some(executor), Some(end)) = (executor, ended) {
             let known = self.ends.entry(executor);
             let (uid, first) = known.or_insert_with(|| (view.uid.clone(), end.clone()));
-            if *uid == view.uid && self.injected.overrides_disruption(view) {
+            if *uid == view.uid && end != End::Voluntary && self.injected.erases_earlier_end(view) {
                 *first = end;
             }
         }

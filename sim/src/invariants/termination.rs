@@ -71,6 +71,12 @@ impl InjectedTerminations {
         view.deleting.is_none() && self.shown_by(view) == Some(Injected::OwnDiskLimit)
     }
 
+    /// Returns whether the view shows a failure that has erased the signs of any earlier end. A
+    /// controller that has not observed that end can only report the failure.
+    pub fn erases_earlier_end(&self, view: &PodView) -> bool {
+        self.overrides_disruption(view) || self.shown_by(view) == Some(Injected::PodFailure)
+    }
+
     /// Classifies the pod's termination, or returns `None` if the pod is not terminating.
     pub fn end_of(&self, view: &PodView, gone: bool, check_all_containers: bool) -> Option<End> {
         let finished = is_finished(view, check_all_containers);
