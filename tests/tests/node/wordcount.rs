@@ -128,6 +128,8 @@ pub async fn counts(cluster: &Cluster) {
         let cause = messages.iter().find_map(|line| line.strip_prefix(&*lost));
         // The job may finish before the cluster reports the last losses.
         let Some(cause) = cause else { continue };
+        // Details follow the name of the cause.
+        let cause = cause.split([',', ':', ' ']).next().unwrap_or(cause);
         causes += 1;
         // The engine may notice a dead worker before the cluster does, and then reports it as
         // unhealthy. An evicted worker is normally drained. If it was not, the driver was stalled
@@ -208,7 +210,7 @@ async fn next_workers(cluster: &Cluster, killed: &[(String, &str)]) -> Vec<Strin
 
 /// Returns the shell command that injects `fault` into a worker.
 fn fault_command(fault: &str, worker: &str) -> String {
-    let process = format!("$(processes {worker} worker -n $NAMESPACE)");
+    let process = format!("$(processes {worker} executor -n $NAMESPACE)");
     match fault {
         "killed" => format!("kill -9 {process}"),
         "evicted" => {
