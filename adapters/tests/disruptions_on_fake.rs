@@ -1,4 +1,4 @@
-//! What an engine is told when the cluster takes an executor away.
+//! Tests the events that an engine receives when the cluster disrupts an executor.
 
 use crate::on_fake::{healthy_cluster, serve, start};
 use evenkeel::{

@@ -10,7 +10,7 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
-/// What one version of a Fleet's spec declares.
+/// The declaration in one version of a Fleet's spec.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Declared {
     /// The hash of the template.

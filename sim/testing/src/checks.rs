@@ -40,7 +40,7 @@ pub(crate) struct Checks {
     actions: BTreeMap<(u32, ActionId), Sent>,
     /// The action of the request that is about to be submitted.
     sent: Option<Sent>,
-    /// What the newest controller has reported and was asked to do.
+    /// The newest controller's reports, and the requests that it has received.
     status: Option<Arc<Status>>,
     shutdown: Option<Shutdown>,
     /// The shutdown that dropping the fleet has requested, and whether it came before any other.

@@ -28,7 +28,7 @@ The usual causes and their remedies:
   - Runs share a `static` or a captured variable. Use `evenkeel_testing::shared`.
 To test without exact replays, call `Simulation::allow_nondeterminism`.";
 
-/// What has ended a run.
+/// The reason why a run has ended.
 pub(crate) struct Problem {
     pub at: Time,
     /// Identifies the problem while faults are removed.

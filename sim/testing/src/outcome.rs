@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-/// What a driver or a worker returns, like the result of `main`: `()`, an exit code, or a `Result`
+/// The return value of a driver or a worker, like that of `main`: `()`, an exit code, or a `Result`
 /// of either. An error has the exit code 1.
 ///
 /// A driver must succeed. A worker may fail, which Evenkeel then reports as the cause of its loss.

@@ -1,4 +1,4 @@
-//! What a worker knows about its pod.
+//! A worker's view of its pod.
 
 use evenkeel::{
     ExecutorId,

@@ -17,7 +17,7 @@ const REPEAT_INTERVAL: usize = 10;
 /// The maximum number of runs that shrinking takes.
 const MAX_SHRINK_RUNS: u32 = 400;
 
-/// What a successful check has covered.
+/// The coverage of a successful check.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Summary {
     seeds: u64,

@@ -30,7 +30,7 @@ pub(crate) struct State {
     pub manifests: BTreeMap<String, Value>,
     /// The number of the running driver, counted from 1.
     pub driver: Option<u32>,
-    /// What the faults have done to the driver's process, and the run has yet to apply.
+    /// The effects of faults on the driver's process that the run has yet to apply.
     pub commands: Vec<DriverCommand>,
     /// Set when a worker may have to start or stop.
     pub pods_changed: bool,
@@ -52,7 +52,7 @@ pub(crate) enum DriverCommand {
     Pause(Span),
 }
 
-/// What has happened in a run.
+/// The history of a run.
 #[derive(Default)]
 pub(crate) struct Log {
     pub entries: Vec<Entry>,

@@ -1,5 +1,5 @@
 //! Tests which workers a scale-in or a release removes, how they are drained, and what the status says
-//! meanwhile. The probed workers are servers of this test, at loopback addresses.
+//! during the drain. The probed workers are servers of this test, at loopback addresses.
 
 use crate::{
     apply, assert_has,
@@ -26,7 +26,7 @@ use tokio::{
 #[derive(Clone, Default)]
 struct Page {
     text: String,
-    /// What a request must contain.
+    /// The required content of a request.
     password: &'static str,
     answers: usize,
 }

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What a page has instead of a matching sample.
+/// The content of a page that has no matching sample.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Absence {
     /// It declares the gauge, and has no sample of it.

@@ -33,7 +33,7 @@ pub enum Bug {
 type Job = (u32, oneshot::Sender<()>);
 type Connection = (ExecutorId, mpsc::UnboundedSender<Job>);
 
-/// What outlives the driver.
+/// The state that outlives the driver.
 #[derive(Default)]
 pub struct Services {
     /// Stands for the driver's port.

@@ -56,7 +56,7 @@ enum Step {
     Disconnect { reconnects: bool },
 }
 
-/// What outlives a driver.
+/// The state that outlives a driver.
 #[derive(Default)]
 struct Database {
     steps_done: Cell<usize>,
