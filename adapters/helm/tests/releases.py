@@ -61,7 +61,8 @@ Submit = Callable[[str, int], None]
 
 @contextmanager
 def temporal(directory: str) -> Iterator[Submit]:
-    with running("temporal", "server", "start-dev", f"--ip={HOST}", "--headless", "--log-level=never", cwd=directory):
+    # The server's parts listen at this address, but connect to each other at 127.0.0.1.
+    with running("temporal", "server", "start-dev", "--ip=0.0.0.0", "--headless", "--log-level=never", cwd=directory):
         until("Temporal serves", lambda: "default" in sh(f"temporal operator namespace list --address {HOST}:7233 || true"))
         loop = asyncio.new_event_loop()
         client = loop.run_until_complete(Client.connect(f"{HOST}:7233"))
