@@ -33,6 +33,8 @@ pub(crate) struct Checks {
     has_all_invariants: bool,
     /// Set if the next controller may use the same executor ids again.
     has_fleet_ended: bool,
+    /// The UIDs of the pods whose timed-out create has arrived after the end of the fleet.
+    late_pods: BTreeSet<String>,
     /// The number of controllers so far. A driver may start several, one after the other.
     controllers: u32,
     running: BTreeSet<u32>,
@@ -62,6 +64,7 @@ impl Checks {
             checker: None,
             has_all_invariants: simulation.has_all_invariants,
             has_fleet_ended: true,
+            late_pods: BTreeSet::new(),
             controllers: 0,
             running: BTreeSet::new(),
             actions: BTreeMap::new(),
@@ -175,7 +178,8 @@ impl State {
         let checks = &mut self.checks;
         checks.running.insert(process);
         checks.dropped = None;
-        checks.duties.reset();
+        checks.duties.on_controller_started();
+        checks.late_pods.clear();
         if std::mem::take(&mut checks.has_fleet_ended) {
             let mut invariants = all_invariants();
             invariants
@@ -193,7 +197,7 @@ impl State {
 
     fn on_controller_ended(&mut self, process: u32) {
         self.checks.running.remove(&process);
-        self.checks.duties.reset();
+        self.checks.duties.on_controller_ended(process);
         self.observe(&Fact::ProcessDied { process });
     }
 
@@ -209,7 +213,7 @@ impl State {
         let event = Event::Input(Box::new(input.clone()));
         self.log.push(self.now(), event);
         let checks = &mut self.checks;
-        checks.duties.on_input(input);
+        checks.duties.on_input(process, input);
         match input {
             Input::Answered { action, .. } => drop(checks.actions.remove(&(process, *action))),
             // Without a Lease, a controller does not know the ids of its predecessors.
@@ -246,7 +250,7 @@ impl State {
                 let now = self.now();
                 self.log.push(now, Event::Notice(notice.clone()));
                 let duties = &mut self.checks.duties;
-                duties.on_notice(now, notice, controller.config());
+                duties.on_notice(process, now, notice, controller.config());
             }
             Output::Lease(LeaseOperation::Remove) => self.checks.has_fleet_ended = true,
             _ => {}
@@ -263,6 +267,9 @@ impl State {
         if let Request::Create { name, .. } = request
             && let Some(pod) = self.world.pod(name).cloned()
         {
+            if is_late && self.checks.has_fleet_ended && self.checks.running.is_empty() {
+                self.checks.late_pods.insert(pod.metadata.uid.clone());
+            }
             // Only the driver knows which owner it has chosen.
             let owner = pod.metadata.owner_references.first();
             self.observe(&Fact::ObjectCreated {
@@ -316,13 +323,14 @@ impl State {
             Some(_) => "The shutdown has ended without deleting them.",
             None => "Shut the fleet down first, with `Shutdown::Leave` if they should stay.",
         };
-        // No controller can find a pod whose create arrives after the last list (LIVE-4).
+        // No controller can find a pod whose create arrives after the last list (LIVE-4). The
+        // checker knows these pods only until the controller has finished.
         let is_late = |pod: &Pod| {
             let checker = checks.checker.as_ref().zip(executor_of(pod));
             checker.is_some_and(|(checker, executor)| {
                 let late_pods = &checker.ground_truth().late_pods;
                 late_pods.contains(&executor.pod_name(&self.fleet))
-            })
+            }) || checks.late_pods.contains(&pod.metadata.uid)
         };
         let leaked = self.world.pods().filter(|pod| {
             let metadata = &pod.metadata;

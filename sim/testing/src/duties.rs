@@ -13,10 +13,17 @@ pub(crate) struct Duties {
     registration_limit: Span,
     /// The executors whose workers are running.
     workers: BTreeSet<ExecutorId>,
-    /// The executors that the engine has registered with the current controller.
-    registered: BTreeSet<ExecutorId>,
-    /// The report that each executor is waiting for, and its deadline.
-    open: BTreeMap<ExecutorId, (Duty, Time)>,
+    /// The newest controller with which the engine has registered each executor. Controllers
+    /// overlap during a handover, and a newer one has a higher number.
+    registered: BTreeMap<ExecutorId, u32>,
+    open: BTreeMap<ExecutorId, OpenDuty>,
+}
+
+/// A report that a controller is waiting for.
+struct OpenDuty {
+    duty: Duty,
+    controller: u32,
+    deadline: Time,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -31,21 +38,24 @@ impl Duties {
             drain_limit,
             registration_limit,
             workers: BTreeSet::new(),
-            registered: BTreeSet::new(),
+            registered: BTreeMap::new(),
             open: BTreeMap::new(),
         }
     }
 
-    /// Forgets what a controller knew, when it ends or another one starts.
-    pub fn reset(&mut self) {
-        self.registered.clear();
+    /// Ends the duties toward all earlier controllers.
+    pub fn on_controller_started(&mut self) {
         self.open.clear();
+    }
+
+    pub fn on_controller_ended(&mut self, controller: u32) {
+        self.open.retain(|_, open| open.controller != controller);
     }
 
     /// Extends all deadlines, because the driver cannot run for `duration`.
     pub fn extend(&mut self, duration: Span) {
-        for (_, deadline) in self.open.values_mut() {
-            *deadline = deadline.after(duration);
+        for open in self.open.values_mut() {
+            open.deadline = open.deadline.after(duration);
         }
     }
 
@@ -59,11 +69,15 @@ impl Duties {
         self.open.remove(&executor);
     }
 
-    pub fn on_input(&mut self, input: &Input) {
+    pub fn on_input(&mut self, controller: u32, input: &Input) {
         match input {
             Input::Report(Report::Engine(EngineReport::Registered(executor))) => {
-                self.registered.insert(*executor);
-                if matches!(self.open.get(executor), Some((Duty::Register, _))) {
+                let newest = self.registered.entry(*executor).or_default();
+                *newest = controller.max(*newest);
+                if let Some(open) = self.open.get(executor)
+                    && open.duty == Duty::Register
+                    && open.controller <= controller
+                {
                     self.open.remove(executor);
                 }
             }
@@ -75,26 +89,32 @@ impl Duties {
                     Duty::Register => !change.release.contains(executor),
                     Duty::ConfirmDrain => true,
                 };
-                self.open.retain(|id, (duty, _)| is_kept(id, *duty));
+                self.open.retain(|id, open| is_kept(id, open.duty));
                 change.kill.keys().for_each(|id| self.forget(*id));
             }
             _ => {}
         }
     }
 
-    pub fn on_notice(&mut self, now: Time, notice: &Notice, config: &Config) {
+    pub fn on_notice(&mut self, controller: u32, now: Time, notice: &Notice, config: &Config) {
+        let is_registered = |executor| self.registered.get(executor) >= Some(&controller);
+        let due = |duty, limit| OpenDuty {
+            duty,
+            controller,
+            deadline: now.after(limit),
+        };
         match notice {
             Notice::Started {
                 executor, group, ..
             } if config.engine == EngineMode::Registering
                 && config.self_reporting(group).is_none()
-                && !self.registered.contains(executor) =>
+                && !is_registered(executor) =>
             {
-                let deadline = now.after(self.registration_limit);
-                self.open.insert(*executor, (Duty::Register, deadline));
+                let duty = due(Duty::Register, self.registration_limit);
+                self.open.insert(*executor, duty);
             }
-            Notice::Drain { executor, .. } if self.registered.contains(executor) => {
-                let duty = (Duty::ConfirmDrain, now.after(self.drain_limit));
+            Notice::Drain { executor, .. } if is_registered(executor) => {
+                let duty = due(Duty::ConfirmDrain, self.drain_limit);
                 self.open.entry(*executor).or_insert(duty);
             }
             Notice::Drain { executor, .. }
@@ -107,9 +127,9 @@ impl Duties {
     /// Returns the key and the description of a duty whose deadline has passed.
     pub fn overdue(&self, now: Time) -> Option<(&'static str, String)> {
         let mut open = self.open.iter();
-        let (executor, (duty, _)) =
-            open.find(|(id, (_, deadline))| *deadline < now && self.workers.contains(id))?;
-        Some(match duty {
+        let (executor, open) =
+            open.find(|(id, open)| open.deadline < now && self.workers.contains(id))?;
+        Some(match open.duty {
             Duty::Register => (
                 "registration",
                 format!(

@@ -3,7 +3,9 @@
 mod determinism;
 #[path = "../examples/jobs/engine.rs"]
 mod engine;
+mod handover;
 mod kit;
+mod late_create;
 mod manual;
 mod processes;
 mod reports;
