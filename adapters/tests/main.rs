@@ -19,6 +19,7 @@ mod features;
 mod fleet_on_fake;
 mod gang_on_fake;
 mod http;
+mod lease_loss_on_fake;
 mod logs;
 mod metadata_on_fake;
 mod node_autoscalers;

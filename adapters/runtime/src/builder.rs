@@ -23,6 +23,7 @@ use super::{
     task::{
         Lease, Task, TaskResult, clock::Clock, eviction_protection, lost::LostExecutors,
         node_avoidance::Replacements, owner::OwnerState, target_saver::TargetSaver,
+        write_permit::WritePermits,
     },
 };
 use evenkeel_api::pod::OwnerReference;
@@ -546,6 +547,7 @@ impl FleetBuilder {
             api_ca: self.api_ca,
             numbers,
             owner_state: OwnerState::default(),
+            write_permits: WritePermits::default(),
             replacements: Replacements::default(),
             needs_group_cleanup: false,
             zones: BTreeMap::new(),

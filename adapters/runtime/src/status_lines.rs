@@ -65,7 +65,7 @@ pub use outcome_warning as trouble;
 fn refusal(refusal: &Refusal) -> String {
     match refusal {
         Refusal::NotSent(error) => format!("not sent, {}", failure(&error.failure)),
-        Refusal::TooLate => "the lease had expired".to_owned(),
+        Refusal::TooLate => "the lease had expired or was lost".to_owned(),
         Refusal::Throttled {
             retry_after_ms: Some(millis),
         } => format!("throttled for {}", span(Span(*millis))),

@@ -1,7 +1,10 @@
 //! Executes the controller's actions: builds each request, sends it before its deadline, and
 //! reports exactly one result.
 
-use super::{Task, TaskResult, clock::Clock, message::Message, node_avoidance::Avoidance};
+use super::{
+    Task, TaskResult, clock::Clock, message::Message, node_avoidance::Avoidance,
+    write_permit::WritePermit,
+};
 #[cfg(feature = "tokens")]
 use crate::token::TOKEN_ENV_VAR;
 use crate::{diagnostic::Diagnostic, groups::request::extras_for, handle::Event};
@@ -38,6 +41,7 @@ pub(crate) struct PendingAction {
     id: ActionId,
     /// The request must not be sent after this time.
     not_after: Time,
+    permit: WritePermit,
     deadline: Instant,
     /// The nodes that the pod avoids, if the action creates one.
     avoidance: Avoidance,
@@ -88,6 +92,7 @@ impl Task {
         let pending = PendingAction {
             id,
             not_after,
+            permit: self.write_permits.issue(self.controller.snapshot()),
             deadline: Instant::now() + self.request_timeout(),
             avoidance,
         };
@@ -208,7 +213,8 @@ impl Task {
     }
 }
 
-/// Sends `request`, or returns `TooLate` if the action expires before it can be sent.
+/// Sends `request`, or returns `TooLate` if the action expires or the lease is lost before it can
+/// be sent.
 async fn send_before_deadline(
     clock: &Clock,
     cluster: &dyn Cluster,
@@ -216,14 +222,14 @@ async fn send_before_deadline(
     pending: &PendingAction,
     mut request: Request,
 ) -> Outcome {
-    let not_after = pending.not_after;
-    if clock.now() <= not_after {
+    let may_send = |now| now <= pending.not_after && pending.permit.is_valid();
+    if may_send(clock.now()) {
         cluster.ready().await;
         request = pending.avoidance.apply(cluster, request).await;
         adjust_resize(cluster, &mut request).await;
     }
     let now = clock.now();
-    if now > not_after {
+    if !may_send(now) {
         return Outcome::Refused(Refusal::TooLate);
     }
     if let Some(observer) = observer {

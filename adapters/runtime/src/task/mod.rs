@@ -12,6 +12,7 @@ pub(crate) mod owner;
 pub(crate) mod pool_pods;
 pub(crate) mod target_saver;
 mod wakeup;
+pub(crate) mod write_permit;
 
 use self::{
     actions::PendingAction,
@@ -21,6 +22,7 @@ use self::{
     owner::OwnerState,
     target_saver::TargetSaver,
     wakeup::Wakeup,
+    write_permit::WritePermits,
 };
 use super::{
     diagnostic::Diagnostic,
@@ -85,6 +87,7 @@ pub(super) struct Task {
     pub lease: Option<Lease>,
     /// A lease operation of the controller that waits for an extra write of the targets to finish.
     pub deferred_lease_operation: Option<LeaseOperation>,
+    pub write_permits: WritePermits,
     pub target_saver: TargetSaver,
     pub recorder: Recorder,
     /// Checks the fleet in a simulation.
@@ -414,6 +417,7 @@ impl Task {
             self.emit_diagnostics(costs::idle_shutdown(&self.controller.config().costs));
         }
         let outputs: Vec<Output> = std::iter::from_fn(|| self.controller.poll()).collect();
+        self.write_permits.update(self.controller.snapshot());
         self.observe(Step::Outputs(&self.controller, at, &outputs));
         if let Some(input) = recorded_input {
             self.record(at, &input, &outputs);

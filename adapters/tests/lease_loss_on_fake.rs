@@ -1,0 +1,74 @@
+//! A write that waits for the cluster's rate limit is not sent once the lease is lost (LIVE-1).
+
+use crate::on_fake::{delegate_to_fake, healthy_cluster, no_engine, template};
+use evenkeel::{
+    Event, Fleet,
+    core::input::{Outcome, Refusal},
+    fake::{FakeCluster, World},
+    port::Request,
+};
+use std::{sync::Arc, time::Duration};
+use tokio::time::sleep;
+
+/// A fake cluster whose writes wait past the lease's first renewal, but not past its expiry.
+struct RateLimited {
+    fake: FakeCluster,
+}
+
+delegate_to_fake!(RateLimited, fake, {
+    async fn ready(&self) {
+        sleep(Duration::from_secs(11)).await;
+    }
+
+    async fn execute(&self, request: Request) -> Outcome {
+        self.fake.execute(request).await
+    }
+});
+
+/// Applies `change` while the first create waits. Returns its outcome and the number of pods.
+async fn first_create(change: impl FnOnce(&mut World)) -> (Outcome, usize) {
+    let fake = healthy_cluster();
+    let mut fleet = Fleet::builder("demo")
+        .config(no_engine())
+        .emit_actions(true)
+        .group("a", 1, template())
+        .start(Arc::new(RateLimited { fake: fake.clone() }))
+        .expect("the fleet starts");
+    sleep(Duration::from_secs(1)).await;
+    fake.world(change);
+    loop {
+        let event = fleet.events.recv().await.expect("the fleet is running");
+        if let Event::Answer { outcome, .. } = event {
+            return (outcome, fake.world(|world| world.pods().count()));
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn waiting_write_is_sent_while_the_lease_is_held() {
+    let result = first_create(|_| {}).await;
+    assert!(matches!(result, (Outcome::Done { .. }, 1)), "{result:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn waiting_write_is_canceled_if_another_client_takes_the_lease() {
+    let result = first_create(|world| {
+        let (name, mut api) = (World::lease_name("demo"), world.api("another client"));
+        let mut lease = api.get_lease(&name).expect("the Lease exists");
+        lease.spec.holder = Some("another-host:boot/1/0.0".to_owned());
+        lease.spec.transitions += 1;
+        api.replace_lease(&name, &lease.uid, lease.revision, &lease.spec)
+            .expect("the Lease is unchanged");
+    });
+    assert_eq!(result.await, (Outcome::Refused(Refusal::TooLate), 0));
+}
+
+/// The controller creates the Lease again, but then acts as a new incarnation.
+#[tokio::test(start_paused = true)]
+async fn waiting_write_is_canceled_if_the_lease_is_deleted() {
+    let result = first_create(|world| {
+        let removed = world.remove_lease(&World::lease_name("demo"));
+        removed.expect("the Lease exists");
+    });
+    assert_eq!(result.await, (Outcome::Refused(Refusal::TooLate), 0));
+}
