@@ -4,7 +4,7 @@
 
 use crate::on_fake;
 use evenkeel::{
-    Event, Running,
+    Config, Event, Running,
     core::{input::Shutdown, output::Notice},
     fake::FakeCluster,
     port::LeaseSpec,
@@ -13,7 +13,11 @@ use evenkeel::{
 use flate2::read::GzDecoder;
 use jiff::Timestamp;
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, io::BufReader, time::Duration};
+use std::{
+    collections::BTreeMap,
+    io::{self, BufReader},
+    time::Duration,
+};
 
 const STATE_0_1: &str = include_str!("left-by/0.1.json");
 const LEASE: &str = "evenkeel-demo";
@@ -155,4 +159,19 @@ fn flight_record_replays_under_its_own_rules() {
     assert_eq!(head.config.rules_version, 0);
     let replayed = shell::replay(record()).expect("the replay matches");
     assert_eq!(replayed.steps, 30);
+}
+
+/// Version 0.2.1 (e61517d2) wrote this record. Its target goes 3, 6, 3 on a full cluster, and it
+/// drains the idle executors, where the current rules delete the pending pods.
+#[test]
+fn flight_record_of_0_2_1_replays_only_under_its_own_rules() {
+    let compressed = include_bytes!("left-by/0.2.1-scale-in.jsonl.gz");
+    let record = io::read_to_string(GzDecoder::new(&compressed[..])).expect("a gzip file");
+    let replayed = shell::replay(record.as_bytes()).expect("the replay matches");
+    assert_eq!(replayed.steps, 84);
+
+    let current = format!(r#""rules_version":{}"#, Config::RULES_VERSION);
+    let record = record.replacen(r#""rules_version":2"#, &current, 1);
+    let error = shell::replay(record.as_bytes()).expect_err("the current rules differ");
+    assert!(error.to_string().contains("step 37"), "{error}");
 }
