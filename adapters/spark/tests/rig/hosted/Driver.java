@@ -1,6 +1,7 @@
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.Serializable;
 import java.lang.reflect.Field;
@@ -33,22 +34,27 @@ import scala.runtime.AbstractFunction1;
  * Runs one Spark application after another, together with their executors. It reads commands from stdin and writes events
  * to stdout, each as a JSON array on one line, and confirms each command with the event "done".
  */
-public final class Driver extends SparkListener {
+public class Driver extends SparkListener {
   /** The local property that holds the test's name for a job. */
   static final String JOB = "differential.job";
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final Map<String, HostedExecutor> executors = new ConcurrentHashMap<>();
-  private JavaSparkContext context;
+  JavaSparkContext context;
 
   public static void main(String[] args) throws Exception {
     Driver driver = new Driver();
     Executors.newSingleThreadScheduledExecutor().scheduleWithFixedDelay(driver::sendHeartbeats, 10, 10, TimeUnit.SECONDS);
+    driver.serve();
+  }
+
+  /** Executes commands until stdin ends, and then exits. */
+  final void serve() throws IOException {
     BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line; (line = commands.readLine()) != null;) {
       String error = "";
       try {
-        driver.execute(JSON.readTree(line));
+        execute(JSON.readTree(line));
       } catch (Exception | LinkageError e) {
         e.printStackTrace();
         error = e.toString();
@@ -66,7 +72,7 @@ public final class Driver extends SparkListener {
     return scala.collection.immutable.Map$.MODULE$.empty();
   }
 
-  private void execute(JsonNode command) throws ReflectiveOperationException, InterruptedException {
+  void execute(JsonNode command) throws ReflectiveOperationException, InterruptedException {
     String subject = command.path(1).asText();
     switch (command.get(0).asText()) {
       case "start application":
@@ -167,7 +173,7 @@ public final class Driver extends SparkListener {
   }
 
   /** Reads a private field, whose name Scala may have prefixed with that of its class. */
-  private static Object field(Object owner, String name) throws ReflectiveOperationException {
+  static Object field(Object owner, String name) throws ReflectiveOperationException {
     for (Field field : owner.getClass().getDeclaredFields()) {
       if (field.getName().equals(name) || field.getName().endsWith("$$" + name)) {
         field.setAccessible(true);

@@ -29,20 +29,20 @@ class DriverError(Exception):
     """A command failed, or the JVM has exited."""
 
 
-def compile_driver(classes: Path) -> None:
-    compile_java(classes, *Path(__file__).parent.glob("*.java"))
+def compile_driver(classes: Path, *extensions: Path) -> None:
+    compile_java(classes, *Path(__file__).parent.glob("*.java"), *extensions)
 
 
 class Driver:
-    def __init__(self, classes: Path, log: Path) -> None:
+    def __init__(self, classes: Path, log: Path, main_class: str = "Driver", memory: str = "512m", options: str = JAVA_OPTIONS) -> None:
         self.log = log
         self.on_event: Callable[..., None] = lambda *_: None
         self._results: queue.SimpleQueue[str] = queue.SimpleQueue()
         self._lock = threading.Lock()
         self.temporary_directory = Path(tempfile.mkdtemp(dir=log.parent))
-        options = f"{JAVA_OPTIONS} -Djava.io.tmpdir={self.temporary_directory}"
-        args = ["--driver-memory", "512m", "--driver-class-path", f"{JAR}:{classes}", "--driver-java-options", options]
-        args += ["--class", "Driver", "spark-internal"]  # the main class is on the class path, so there is no application jar
+        options += f" -Djava.io.tmpdir={self.temporary_directory}"
+        args = ["--driver-memory", memory, "--driver-class-path", f"{JAR}:{classes}", "--driver-java-options", options]
+        args += ["--class", main_class, "spark-internal"]  # the main class is on the class path, so there is no application jar
         with log.open("a") as file:
             pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": file}
             self.process = spark_submit(args, {}, {"SPARK_LOCAL_IP": "127.0.0.1"}, cwd=log.parent, **pipes)

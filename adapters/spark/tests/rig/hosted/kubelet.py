@@ -58,11 +58,7 @@ class Kubelet:
         self._image_error: str | None = None
         self._is_closed = False
         self._worker = ThreadPoolExecutor(1)
-        server = namespace.server
-        self._watch = http.client.HTTPSConnection(server.host, server.port, context=server.tls)
-        query = "watch=true&resourceVersion=0&timeoutSeconds=3600&labelSelector=spark-role%3Dexecutor"
-        self._watch.request("GET", f"{namespace.path}/pods?{query}", headers={"Authorization": "Bearer admin"})
-        threading.Thread(target=self._read_events, args=(self._watch.getresponse(),), daemon=True).start()
+        self._start_watch()
 
     def close(self) -> None:
         self._is_closed = True
@@ -108,13 +104,23 @@ class Kubelet:
         timer.daemon = True
         timer.start()
 
+    def _start_watch(self) -> None:
+        server = self._namespace.server
+        self._watch = http.client.HTTPSConnection(server.host, server.port, context=server.tls)
+        query = "watch=true&resourceVersion=0&timeoutSeconds=3600&labelSelector=spark-role%3Dexecutor"
+        self._watch.request("GET", f"{self._namespace.path}/pods?{query}", headers={"Authorization": "Bearer admin"})
+        threading.Thread(target=self._read_events, args=(self._watch.getresponse(),), daemon=True).start()
+
     def _read_events(self, response: http.client.HTTPResponse) -> None:
         with suppress(OSError, http.client.HTTPException):
             for line in response:
                 self._submit(self._on_event, json.loads(line))
         self._watch.close()
         if not self._is_closed:
-            self.errors.append(OSError("the kubelet's watch has ended"))
+            self._on_watch_ended()
+
+    def _on_watch_ended(self) -> None:
+        self.errors.append(OSError("the kubelet's watch has ended"))
 
     def _on_event(self, event: dict[str, Any]) -> None:
         metadata, node = event["object"]["metadata"], event["object"]["spec"].get("nodeName")
@@ -177,7 +183,7 @@ class Kubelet:
             if loss.disruption:
                 self._request("PATCH", pod, "/status", {"status": {"conditions": [disruption(loss)]}})
             if loss.removal == "evict":
-                self._request("POST", pod, "/eviction", {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod.name}})
+                self._evict(pod)
             else:
                 self._request("DELETE", pod)
         self._driver.call("disconnect executor", executor)
@@ -187,6 +193,9 @@ class Kubelet:
             self._exit(executor, loss)
         if loss.removal == "collect":
             self._request("DELETE", pod, "?gracePeriodSeconds=0")
+
+    def _evict(self, pod: Pod) -> None:
+        self._request("POST", pod, "/eviction", {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod.name}})
 
     def _terminate(self, executor: str) -> None:
         if pod := self.pods.get(executor):
