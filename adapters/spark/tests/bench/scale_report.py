@@ -36,6 +36,8 @@ BOUNDS: dict[str, Figures] = {
 }
 # Without the options, an eviction loses its executor at once.
 OPTION_BOUNDS = (LAST_TASK, REPEATED)
+# In a smaller application, the plugin's fixed costs make up a larger share.
+MIN_SIZE_FOR_SHARE = 1000
 # Ten times the executors may cost twelve times the CPU time.
 CPU_GROWTH_PER_SIZE = 1.2
 TOP = 12
@@ -119,6 +121,8 @@ def bounds(record: Record, records: list[Record]) -> Figures:
     if record["variant"] == "spark":
         return {}
     limits = COMMON_BOUNDS | BOUNDS.get(record["phase"], {})
+    if record["size"] < MIN_SIZE_FOR_SHARE:
+        limits.pop(SHARE, None)
     if (base := smallest(record, records)) is not record:
         limits[CPU_GROWTH] = CPU_GROWTH_PER_SIZE * record["size"] / base["size"]
     return {name: limit for name, limit in limits.items() if record["variant"] == "options" or name not in OPTION_BOUNDS}

@@ -232,7 +232,7 @@ final class Phases {
         "Spark has cleaned up the shuffles",
         () -> {
           System.gc();
-          return workload.waitFor(10, () -> registered.size() <= before);
+          return workload.waitFor(4, () -> registered.size() <= before);
         });
   }
 

@@ -21,8 +21,8 @@ import org.apache.spark.util.ThreadUtils;
 import scala.concurrent.Future;
 
 /**
- * What the scripted executors share: one thread, on which all their state changes, and one
- * connection to the driver. An RpcEnv for each executor would need several thousand threads.
+ * The scripted executors share one thread, on which all their state changes, and one connection to
+ * the driver. An RpcEnv for each executor would need several thousand threads.
  */
 final class ScriptedCluster {
   final SparkContext sc;

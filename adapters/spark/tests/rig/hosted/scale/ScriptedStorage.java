@@ -34,7 +34,7 @@ final class ScriptedStorage {
     }
   }
 
-  /** What this executor has of one shuffle. The files stay on the disk after they have moved. */
+  /** The files of one shuffle, which stay on the disk after their outputs have moved. */
   private static final class Files {
     final List<Long> maps = new ArrayList<>();
     long bytes;
