@@ -13,7 +13,7 @@
     <!-- The oldest supported Spark 4. The allocator uses only what Spark 3.5 and Scala 2.12 have as well. -->
     <spark.version>4.0.2</spark.version>
     <fabric8.version>7.1.0</fabric8.version>
-    <!-- log4j-core contains an annotation processor, which the jar does not need. -->
+    <!-- log4j-core contains an annotation processor, which the tests do not need. -->
     <maven.compiler.proc>none</maven.compiler.proc>
   </properties>
 
@@ -145,12 +145,18 @@
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-core</artifactId>
       <version>2.24.3</version>
-      <scope>provided</scope>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-slf4j2-impl</artifactId>
       <version>2.24.3</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-buffer</artifactId>
+      <version>4.1.118.Final</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -239,13 +245,13 @@
             <excludes>
               <exclude>src/main/java/dev/evenkeel/spark/Allocator.java</exclude>
               <exclude>%regex[src/main/java/.*/evenkeel/(EvenkeelClusterManager|Standby).java]</exclude>
-              <exclude>%regex[(?x)src/main/java/.*/evenkeel/allocator/(
-                AbortableTasks | AdmittedPods | AllocatorPods | AllocatorTargets | BackendPoller | BarrierRoom | Blocks |
-                DecommissionSetup | Decommissioner | Departure | Exclusions | ExecutorSizes | ExecutorSupply | ExecutorTime |
+              <exclude>%regex[(?x)src/main/java/.*/evenkeel/(allocator(/[a-z]+)?|internals)/(
+                AbortableTasks | AdmittedPods | AllocatorPods | AllocatorTargets | BackendPoller | BarrierRoom |
+                DecommissionSetup | Departure | Exclusions | ExecutorSizes | ExecutorTime |
                 FailureDiscount | FailureLimit | Fallback | FallbackSuspension | InvalidSettingException | Kubeconfig | LargerExecutors
-                | LeavingMarker | Links | MemoryDiagnosis | MemoryGrowth | MemorySize | OptionChecks | OutputSizes | PeerList | PeerRoom
+                | LeavingMarker | Links | MemoryDiagnosis | MemorySize | PeerRoom
                 | PhaseSampler | PodAllocator | PodDisruptions | PodRefresher | PodTemplate | ProfileMemory | RecoveryMode |
-                ResizePlugins | ShuffleReaders | Summary | TargetFloors | TaskError | TaskNeeds | TaskPlacement | TaskResults |
+                ResizePlugins | Summary | TargetFloors | TaskError | TaskNeeds | TaskResults |
                 TemplateDirs
               ).java]</exclude>
               <exclude>%regex[(?x)src/main/java/.*/evenkeel/common/(
@@ -258,7 +264,7 @@
                 LauncherHandle | LocalExecutors | LogServlet | Metrics | PodExecutors | PoolExecutors | PoolQueue | ProcessExecutors |
                 StandbyClient | WarmPython | Warmup
               ).java]</exclude>
-              <exclude>%regex[(?x)src/test/java/.*/evenkeel/allocator/(
+              <exclude>%regex[(?x)src/test/java/.*/evenkeel/allocator(/[a-z]+)?/(
                 AdmittedPodsTest | BarrierRoomTest | DepartureTest | FailureLimitTest | FallbackSuspensionTest | LargerExecutorsTest |
                 MemoryDiagnosisTest | OptionChecksTest | PeerRoomTest | ProfileMemoryTest | SettingsTest | TaskNeedsTest
               ).java]</exclude>
@@ -289,7 +295,7 @@
             <configuration>
               <!-- `compile` includes the provided dependencies. Java expands the wildcard only outside a manifest. -->
               <classpathDependencyScopeExclude>compile</classpathDependencyScopeExclude>
-              <classpathDependencyExcludes>org.apache.*:*</classpathDependencyExcludes>
+              <classpathDependencyExcludes>org.apache.*:*,io.netty:*</classpathDependencyExcludes>
               <additionalClasspathElements>${spark.home}/jars/*</additionalClasspathElements>
               <useManifestOnlyJar>false</useManifestOnlyJar>
             </configuration>

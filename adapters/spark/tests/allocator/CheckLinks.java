@@ -9,7 +9,7 @@ public final class CheckLinks {
 
   /** Prints the missing members, and exits with 1 if there are any. */
   public static void main(String[] args) throws ReflectiveOperationException {
-    Method find = Class.forName("org.apache.spark.scheduler.cluster.evenkeel.allocator.Links").getDeclaredMethod("missing", Collection.class, Predicate.class);
+    Method find = Class.forName("org.apache.spark.scheduler.cluster.evenkeel.internals.Links").getDeclaredMethod("missing", Collection.class, Predicate.class);
     find.setAccessible(true);
     Predicate<String> isFollowed = name -> true;
     Collection<?> missing = (Collection<?>) find.invoke(null, List.of("dev/evenkeel/spark/Allocator"), isFollowed);

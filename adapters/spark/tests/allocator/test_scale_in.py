@@ -36,7 +36,6 @@ class CostCase(Case):
     def assert_one_left_early(self, outcome):
         self.assertLess(min(end for _, end in outcome.pods), outcome.seconds - 10, outcome.log)
         self.assertIn("summary: decommissioned: 1 of 1 executor without loss", outcome.log)
-        self.assertNotIn("both shuffle tracking", outcome.log)
         self.assertRegex(outcome.log, r"summary: scale-in: removed 1 executor, and saved about [1-9]")
 
 
@@ -63,7 +62,7 @@ class Long(CostCase):
         self.assertRegex(self.run_job(f"cached-{name}", plan, SHORT_TIMEOUT).log, expected)
 
     def test_cached_blocks_move_during_a_long_pause(self):
-        self.pause_with_cache("fitting", {"bytes": 1 << 20}, "cache size in the UI: 8 MiB(?s:.*)scale-in: removed 1 executor")
+        self.pause_with_cache("fitting", {"bytes": 1 << 20}, "migrated: .* and [1-9]\\d* cached blocks?(?s:.*)scale-in: removed 1 executor")
 
     def test_cached_blocks_that_do_not_fit_stay(self):
         self.pause_with_cache("large", {"bytes": 6 << 20}, "stays while no other executor can take its data(?s:.*)removed 0 executors")
@@ -179,12 +178,12 @@ class Long(CostCase):
         log = self.run_job("exclusions", tail(40, reads_slowly=False), {"excludeOnFailure.enabled": "true"}).log
         self.assertRegex(log, "stays while spark.excludeOnFailure is enabled(?s:.*)removed 0 executors")
 
-    def test_an_executor_stays_if_its_sidecar_could_not_be_deleted(self):
+    def test_a_pod_whose_sidecar_cannot_be_deleted_is_reported(self):
         with Application("undeletable") as app:
             require_of_pods(app, "!request.userInfo.username.contains('spark')", "DELETE")
             template = {"kubernetes.executor.podTemplateFile": write_template(app, WITH_SIDECAR)}
-            log = finish(app, submit(app, tail(45, reads_slowly=False) | {"executors": 2}, SCALE_IN | TWO_EXECUTORS | template)).log
-            self.assertRegex(log, "a dry run of the pod's deletion fails(?s:.*)removed 0 executors")
+            log = finish(app, submit(app, tail(80, reads_slowly=False) | {"executors": 2}, SCALE_IN | TWO_EXECUTORS | template)).log
+            self.assertRegex(log, "because it is idle(?s:.*)its pod has not been deleted, and a sidecar keeps it running")
 
     def test_an_explicit_timeout_for_data_applies(self):
         log = self.run_job("own-timeout", tail(40, reads_slowly=False), {"dynamicAllocation.shuffleTracking.timeout": "1h"}).log

@@ -248,8 +248,6 @@ public final class Costs extends SparkListener {
               == (long) SLOTS * bytes;
     }
     repeatedTasks.addAndGet((int) (loads.sum() - SLOTS));
-    long shownBytes = sc.sc().statusStore().rdd(table.id()).memoryUsed();
-    System.out.println("cache size in the UI: " + (shownBytes >> 20) + " MiB");
     return isCorrect;
   }
 

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.spark.executor.CoarseGrainedExecutorBackend;
-import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.Fields;
 import org.apache.spark.scheduler.cluster.evenkeel.master.StandbyClient;
 import org.apache.spark.scheduler.cluster.evenkeel.master.WarmPython;
 import org.apache.spark.scheduler.cluster.evenkeel.master.Warmup;
@@ -60,6 +60,6 @@ public final class Standby {
    */
   @SuppressWarnings("unchecked")
   private static Map<String, String> mutableEnvironment() throws ReflectiveOperationException {
-    return (Map<String, String>) Scala.getField(System.getenv(), "m");
+    return (Map<String, String>) Fields.get(System.getenv(), "m");
   }
 }

@@ -7,8 +7,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.network.buffer.ManagedBuffer;
 import org.apache.spark.rpc.RpcEndpointRef;
+import org.apache.spark.scheduler.cluster.evenkeel.agent.internals.Migration;
+import org.apache.spark.scheduler.cluster.evenkeel.agent.internals.ShuffleClient;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
-import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
 import org.apache.spark.storage.BlockId;
 import org.apache.spark.storage.BlockManager;
 import org.apache.spark.storage.BlockManagerId;
@@ -86,15 +87,14 @@ final class Agent implements ReroutingClient.BlockFinder {
     String problem;
     try {
       BlockManager manager = env.blockManager();
-      String missing = ReroutingClient.missingMethod();
+      String missing = ShuffleClient.missingMethod(ReroutingClient.class);
       if (missing != null) {
         problem = "its Spark has the unknown method BlockStoreClient." + missing;
       } else if (manager.blockStoreClient() != manager.blockTransferService()) {
         problem = "it uses the shuffle client " + manager.blockStoreClient().getClass().getName();
       } else {
-        Scala.setField(
+        ShuffleClient.replace(
             manager,
-            "blockStoreClient",
             new ReroutingClient(
                 manager.blockStoreClient(),
                 moves,
@@ -102,7 +102,7 @@ final class Agent implements ReroutingClient.BlockFinder {
                 ThreadUtils.newDaemonCachedThreadPool("evenkeel-reroute")));
         return true;
       }
-    } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
+    } catch (RuntimeException | LinkageError e) {
       problem = "its build of Spark differs from Apache's: " + e;
     }
     ask(Messages.PROBLEM, env.executorId(), problem);
@@ -111,7 +111,6 @@ final class Agent implements ReroutingClient.BlockFinder {
 
   private void pollUntilStopped() throws InterruptedException {
     Migration migration = new Migration(env.blockManager());
-    migration.dropHarmlessWarnings();
     while (!env.isStopped()) {
       long seen = moves.seen();
       try {

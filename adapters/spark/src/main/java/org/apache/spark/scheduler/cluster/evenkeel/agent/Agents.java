@@ -1,6 +1,5 @@
 package org.apache.spark.scheduler.cluster.evenkeel.agent;
 
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -25,7 +24,7 @@ import scala.runtime.BoxedUnit;
 public final class Agents {
   private static final Logger LOG = Loggers.of(Agents.class);
   private static final String STATIC_SOURCES = "spark.metrics.staticSources.enabled";
-  private static final Duration PRUNE_INTERVAL = Duration.ofSeconds(10);
+  private static final long PRUNE_INTERVAL_MS = 10_000;
 
   /** A new executor's agent has usually polled before the executor gets a task. */
   private static final long SILENCE_MS = 5000;
@@ -45,12 +44,14 @@ public final class Agents {
   /** Why executors have no agent, or null if that needs no message or has had one. */
   private volatile String problem;
 
+  private long prunedAtMs = Timer.nowMs();
+
   public Agents(TaskSchedulerImpl scheduler) {
     this.scheduler = scheduler;
   }
 
   /** Makes executors start their agents. Call this before the first executor starts. */
-  public void start(Timer timer, Predicate<String> hasEnded) {
+  public void start() {
     String conflict = AgentSetup.conflict(scheduler.sc().conf());
     if (conflict != null) {
       LOG.info("Running tasks don't follow blocks that move, because {} is set", conflict);
@@ -62,33 +63,42 @@ public final class Agents {
             : STATIC_SOURCES + " is false";
     scheduler.sc().env().rpcEnv().setupEndpoint(Messages.ENDPOINT, new Endpoint());
     AgentSetup.configureExecutors(scheduler.sc().conf());
-    timer.every(
-        PRUNE_INTERVAL,
-        () -> {
-          log.prune(hasEnded, Timer.nowMs());
-          polledAtMs.keySet().removeIf(hasEnded);
-          disks.keySet().removeIf(hasEnded);
-          heapRooms.keySet().removeIf(hasEnded);
-          silentSinceMs.keySet().removeIf(hasEnded);
-        });
+  }
+
+  /** Forgets the executors that have ended, unless that was done recently. */
+  public void prune(Predicate<String> hasEnded, long nowMs) {
+    if (nowMs - prunedAtMs >= PRUNE_INTERVAL_MS) {
+      prunedAtMs = nowMs;
+      log.prune(hasEnded, nowMs);
+      polledAtMs.keySet().removeIf(hasEnded);
+      disks.keySet().removeIf(hasEnded);
+      heapRooms.keySet().removeIf(hasEnded);
+      silentSinceMs.keySet().removeIf(hasEnded);
+    }
   }
 
   /**
    * Makes the agents look up each block that is addressed to this executor. Returns the version for
-   * {@link #follows}.
+   * {@link #confirmedMoveOf}.
    */
   public long announceMove(String executor) {
     return log.add(executor, Timer.nowMs());
   }
 
-  /**
-   * Returns whether a running task no longer reads from the places that blocks had left before that
-   * announcement.
-   */
-  public boolean follows(String executor, long task, long version) {
+  /** Returns the first task that the executor's agent reroutes, or the highest value. */
+  public long firstTaskOf(String executor) {
+    return log.firstTaskOf(executor);
+  }
+
+  /** Returns the latest announcement that the executor's agent has confirmed. */
+  public long confirmedMoveOf(String executor) {
+    return log.settledOf(executor);
+  }
+
+  /** Logs the cause once, if a leaving executor keeps waiting for one that has no agent. */
+  public void onAwaited(String executor) {
     String reason = problem;
     if (reason != null
-        && !log.hasAgent(executor)
         && Timer.nowMs() - silentSinceMs.computeIfAbsent(executor, id -> Timer.nowMs())
             >= SILENCE_MS) {
       problem = null;
@@ -97,13 +107,12 @@ public final class Agents {
           executor,
           reason);
     }
-    return log.follows(executor, task, version);
   }
 
   /** Returns whether the executor has an agent that has stopped polling. */
-  public boolean isUnresponsive(String executor) {
+  public boolean isUnresponsive(String executor, long nowMs) {
     Long lastMs = polledAtMs.get(executor);
-    return lastMs != null && Timer.nowMs() - lastMs >= RESPONSE_TIMEOUT_MS;
+    return lastMs != null && nowMs - lastMs >= RESPONSE_TIMEOUT_MS;
   }
 
   /** Returns the disk that the executor's agent has last reported, or null. */

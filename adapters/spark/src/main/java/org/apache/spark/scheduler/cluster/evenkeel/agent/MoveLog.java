@@ -66,14 +66,16 @@ final class MoveLog {
     return new Messages.Moves(version, unseen);
   }
 
-  synchronized boolean hasAgent(String executor) {
-    return agents.containsKey(executor);
+  /** Returns the first task that uses the executor's agent, or the highest value without one. */
+  synchronized long firstTaskOf(String executor) {
+    Progress agent = agents.get(executor);
+    return agent == null ? Long.MAX_VALUE : agent.firstTask;
   }
 
-  /** Returns whether a task on this executor follows all moves up to that version. */
-  synchronized boolean follows(String executor, long task, long version) {
+  /** Returns the version up to which those tasks follow all moves. */
+  synchronized long settledOf(String executor) {
     Progress agent = agents.get(executor);
-    return agent != null && task >= agent.firstTask && agent.settled >= version;
+    return agent == null ? 0 : agent.settled;
   }
 
   /** Forgets the executors that have ended. */

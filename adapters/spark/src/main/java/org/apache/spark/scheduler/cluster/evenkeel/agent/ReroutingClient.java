@@ -1,10 +1,7 @@
 package org.apache.spark.scheduler.cluster.evenkeel.agent;
 
 import com.codahale.metrics.MetricSet;
-import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -59,18 +56,6 @@ final class ReroutingClient extends BlockStoreClient {
     this.moves = moves;
     this.finder = finder;
     this.retries = retries;
-  }
-
-  /** Returns a method of Spark's client that this class would not forward, or null. */
-  static String missingMethod() {
-    return Arrays.stream(ReroutingClient.class.getMethods())
-        .filter(
-            method ->
-                method.getDeclaringClass() == BlockStoreClient.class
-                    && !Modifier.isStatic(method.getModifiers()))
-        .map(Method::getName)
-        .findFirst()
-        .orElse(null);
   }
 
   @Override

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.spark.resource.ResourceProfile;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.actions.TargetFloors;
 import org.apache.spark.scheduler.cluster.evenkeel.common.FleetManager;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Groups.Group;
 

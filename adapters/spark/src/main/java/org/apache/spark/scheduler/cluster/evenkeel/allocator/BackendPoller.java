@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import org.apache.spark.SparkConf;
 import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.AllocatorPods;
 import org.apache.spark.scheduler.cluster.evenkeel.common.ExecutorTracker;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Timer;
@@ -31,12 +32,7 @@ final class BackendPoller {
     this.executors = executors;
     this.onRegistered = onRegistered;
     this.timer = timer;
-    this.gracePeriod = deleteDelay(conf);
-  }
-
-  /** Returns how long Spark waits before it deletes the pod of an executor that it has removed. */
-  static Duration deleteDelay(SparkConf conf) {
-    return Duration.ofMillis(conf.getTimeAsMs("spark.kubernetes.dynamicAllocation.deleteGracePeriod", "5s"));
+    this.gracePeriod = AllocatorPods.deleteDelay(conf);
   }
 
   /** Reports what has changed since the previous call. The backend's lock orders calls from different threads. */

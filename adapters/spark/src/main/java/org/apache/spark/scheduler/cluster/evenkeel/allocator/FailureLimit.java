@@ -2,7 +2,6 @@ package org.apache.spark.scheduler.cluster.evenkeel.allocator;
 
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
-import java.util.stream.Stream;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
 import org.apache.spark.deploy.ExecutorFailureTracker;
@@ -11,8 +10,7 @@ import org.apache.spark.scheduler.SparkListenerTaskEnd;
 import org.apache.spark.scheduler.cluster.evenkeel.common.ExecutorLoss;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
-import org.apache.spark.scheduler.cluster.k8s.ExecutorPodsAllocator;
-import org.apache.spark.scheduler.cluster.k8s.ExecutorPodsLifecycleManager;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.FailureCounting;
 import org.apache.spark.util.Clock;
 import org.apache.spark.util.SparkExitCode;
 import org.apache.spark.util.SystemClock;
@@ -47,7 +45,7 @@ final class FailureLimit {
   private boolean exceeded;
 
   FailureLimit(SparkConf conf) {
-    this(conf, new SystemClock(), FailureLimit::sparkCountsRejections, sparkOverlooksFailures());
+    this(conf, new SystemClock(), FailureCounting::countsRejections, FailureCounting.overlooksFailures());
   }
 
   FailureLimit(SparkConf conf, Clock clock, BooleanSupplier countsRejections, boolean overlooksFailures) {
@@ -60,16 +58,6 @@ final class FailureLimit {
     this.overlooksFailures = overlooksFailures && policies.discountsFailures;
     this.countsNodeLosses = !policies.ignoresNodeLosses;
     this.discount = policies.discountsFailures ? new FailureDiscount(conf, clock) : null;
-  }
-
-  /** Spark counts rejected pods from 4.2. */
-  private static boolean sparkCountsRejections() {
-    return Stream.of(ExecutorPodsAllocator.class.getDeclaredMethods()).anyMatch(method -> method.getName().equals("registerPodCreationFailure"));
-  }
-
-  /** Later versions count failed pods in the class that deletes them, and so miss none. */
-  private static boolean sparkOverlooksFailures() {
-    return Stream.of(ExecutorPodsLifecycleManager.class.getDeclaredFields()).noneMatch(field -> field.getType() == ExecutorFailureTracker.class);
   }
 
   /** Follows the application's tasks, if the limit depends on them. */

@@ -7,7 +7,7 @@ package org.apache.spark.scheduler.cluster.evenkeel.allocator;
 public final class InvalidSettingException extends IllegalArgumentException {
   private static final long serialVersionUID = 1;
 
-  InvalidSettingException(String message) {
+  public InvalidSettingException(String message) {
     super(message);
   }
 }

@@ -1,33 +1,40 @@
 package org.apache.spark.scheduler.cluster.evenkeel.allocator;
 
-import java.io.IOException;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.apache.spark.ExceptionFailure;
+import java.util.regex.Pattern;
 import org.apache.spark.SparkConf;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.Fallback;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.ProfileMemory;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
-import org.apache.spark.scheduler.cluster.evenkeel.common.RunningTasks;
-import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Settings;
-import scala.collection.immutable.Nil$;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.StartupCheck;
 
-/** Validates the allocator's settings, and turns off the options that need internals which this build of Spark lacks, as a fork may. */
+/**
+ * Validates the allocator's settings, and turns off the options that need internals which this
+ * build of Spark lacks, as a fork may.
+ */
 final class OptionChecks {
-  private static final List<String> SHARED = List.of("Blocks", "TaskError", "TaskResults");
-  static final List<String> MEMORY = List.of("Exclusions", "ExecutorSupply", "MemoryDiagnosis", "MemoryGrowth", "TaskPlacement");
-  static final List<String> DECOMMISSION =
-      List.of("AbortableTasks", "AdmittedPods", "Decommissioner", "HookAdmission", "OutputSizes", "PeerList", "Recipients",
-          "ShuffleReaders");
-  static final List<String> REROUTE = List.of("../agent/Agent", "../agent/Agents", "../agent/ReroutingClient");
-  static final List<String> SCALE_IN = List.of("ScaleIn", "ScaleOut", "ServedFiles");
-  private static final String PACKAGE = OptionChecks.class.getPackageName().replace('.', '/') + "/";
+  private static final String ROOT = "org/apache/spark/scheduler/cluster/evenkeel/";
+  private static final String CONTEXT = "allocator/actions/Context";
 
-  /** Returns what Spark lacks for the classes with these paths, which are relative to this package, or null. */
+  /** Where the check of each option starts. It covers everything that those classes lead to. */
+  static final List<String> MEMORY = List.of(CONTEXT, "allocator/actions/MemoryGrowth");
+
+  static final List<String> DECOMMISSION =
+      List.of(CONTEXT, "allocator/actions/Decommissioner", "allocator/pods/HookAdmission");
+  static final List<String> REROUTE = List.of("agent/Agent", "agent/Agents");
+  static final List<String> SCALE_IN = List.of("allocator/actions/ScaleIn");
+
+  /** Code that runs without any option, or that cannot use Spark, needs no check here. */
+  private static final Pattern UNCHECKED =
+      Pattern.compile(
+          ROOT
+              + "(common/(?!RunningTasks|Jobs)|agent/|allocator/(view|scalein|departure|memory|report)/|allocator/pods/(?!AdmittedPods)).*");
+
+  /** Returns what Spark lacks for the classes with these paths, or null. */
   interface Check {
     String problem(List<String> classes);
   }
@@ -76,26 +83,36 @@ final class OptionChecks {
   }
 
   private static String describe(String setting, String problem) {
-    return setting + " is turned off, because this build of Spark differs from Apache's: " + problem;
+    return setting
+        + " is turned off, because this build of Spark differs from Apache's: "
+        + problem;
   }
 
-  /** Checks the classes against the running Spark. */
-  static String problem(List<String> classes) {
-    Set<String> names = Stream.concat(SHARED.stream(), classes.stream()).map(name -> URI.create(PACKAGE).resolve(name).getPath())
-        .collect(Collectors.toCollection(HashSet::new));
-    names.add(RunningTasks.class.getName().replace('.', '/'));
-    try {
-      Set<String> missing = Links.missing(names, name -> names.contains(name.split("\\$")[0]));
-      if (!missing.isEmpty()) {
-        return "it lacks " + missing.iterator().next();
-      }
-      // These constructors are found by reflection.
-      ExceptionFailure failure = Scala.construct(ExceptionFailure.class, new Exception(), Nil$.MODULE$);
-      TaskResults.uncounted(failure, "");
-      TaskResults.explained(failure, "");
-      return null;
-    } catch (IOException | RuntimeException | LinkageError e) {
-      return e.toString();
+  /** Checks against the running Spark. It skips the classes that have passed, and adds to them. */
+  static String problem(List<String> classes, Set<String> passed) {
+    Set<String> reached = new HashSet<>();
+    classes.forEach(name -> reached.add(ROOT + name));
+    reached.removeAll(passed);
+    String problem =
+        StartupCheck.problem(
+            List.copyOf(reached),
+            name -> {
+              boolean isAgent = classes == REROUTE && name.startsWith(ROOT + "agent/");
+              boolean isFollowed =
+                  (isAgent || !UNCHECKED.matcher(name).matches()) && !passed.contains(name);
+              if (isFollowed) {
+                reached.add(name);
+              }
+              return isFollowed;
+            });
+    if (problem == null) {
+      passed.addAll(reached);
     }
+    return problem;
+  }
+
+  static Check ofRunningSpark() {
+    Set<String> passed = new HashSet<>();
+    return classes -> problem(classes, passed);
   }
 }

@@ -7,7 +7,6 @@ import io.fabric8.kubernetes.client.dsl.PodResource;
 import io.fabric8.kubernetes.client.readiness.Readiness;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,15 +24,40 @@ import org.apache.spark.resource.ResourceProfile;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerApplicationEnd;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
-import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.actions.Context;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.actions.Decommissioner;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.actions.MemoryGrowth;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.actions.PodDisruptions;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.actions.ScaleIn;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.actions.TargetFloors;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.AdmittedPods;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.AllocatorPods;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.DecommissionSetup;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.DiskLimit;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.FallbackStarts;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.HookAdmission;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.Kubeconfig;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.PodRefresher;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.PodTemplate;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.reader.OptionsReader;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.report.Activity;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.report.PeakMemory;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.report.PhaseSampler;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.report.Summary;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.Holding;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.Options;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Binary;
 import org.apache.spark.scheduler.cluster.evenkeel.common.ExecutorLoss;
 import org.apache.spark.scheduler.cluster.evenkeel.common.ExecutorTracker;
 import org.apache.spark.scheduler.cluster.evenkeel.common.FleetManager;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Groups;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.Backends;
 import org.apache.spark.scheduler.cluster.evenkeel.internals.MigrationGuards;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.PodWatch;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.ResizePlugins;
 import org.apache.spark.scheduler.cluster.k8s.KubernetesClusterSchedulerBackend;
 import org.apache.spark.scheduler.cluster.k8s.KubernetesExecutorBuilder;
 import org.slf4j.Logger;
@@ -45,12 +69,8 @@ import scala.Option;
  */
 public final class PodAllocator {
   private static final Logger LOG = Loggers.of(PodAllocator.class);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
   /** How long Evenkeel may take to send its delete requests. Spark's own cleanup deletes the remaining pods. */
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
-  private static final String WATCHER = "spark.kubernetes.executor.enableApiWatcher";
-  private static final String POLLING = "spark.kubernetes.executor.enableApiPolling";
-  private static final String SCHEDULER_FIELD = "org$apache$spark$scheduler$cluster$CoarseGrainedSchedulerBackend$$scheduler";
 
   private final SparkConf conf;
   private final KubernetesClient client;
@@ -73,23 +93,23 @@ public final class PodAllocator {
   private volatile HookAdmission hooks;
   private volatile AdmittedPods admitted;
   /** Null without scale-in. */
-  private volatile ScaleOut scaleOut;
+  private volatile ScaleIn scaleIn;
   private volatile BackendPoller poller;
   private boolean stopping;
 
   /** Starts Evenkeel without executors. If this throws, nothing is left running, and Spark's allocator can take over. */
   public PodAllocator(SparkConf conf, SecurityManager security, KubernetesExecutorBuilder steps, KubernetesClient client,
-      Option<Pod> driverPod) throws SparkException, IOException, InterruptedException, ReflectiveOperationException {
+      Option<Pod> driverPod) throws SparkException, IOException, InterruptedException {
     OptionChecks.validate(conf);
-    OptionChecks.apply(conf, OptionChecks::problem).forEach(LOG::warn);
+    OptionChecks.apply(conf, OptionChecks.ofRunningSpark()).forEach(LOG::warn);
     MigrationGuards.install(conf);
     migratesOnItsOwn = DecommissionSetup.migratesOnItsOwn(conf);
     DecommissionSetup.configureDriver(conf);
     ResizePlugins.checkAbsent(conf);
-    if (!conf.getBoolean(WATCHER, true)) {
-      throw new SparkException(WATCHER + " is false, but Evenkeel has to watch pods");
+    if (!conf.getBoolean(PodWatch.WATCHER, true)) {
+      throw new SparkException(PodWatch.WATCHER + " is false, but Evenkeel has to watch pods");
     }
-    CoarseGrainedSchedulerBackend.class.getField(SCHEDULER_FIELD); // If it is missing, fail while a hand-over is possible.
+    Backends.check(); // Fail while a hand-over is possible.
     this.conf = conf;
     this.client = client;
     this.driverPod = driverPod;
@@ -125,9 +145,8 @@ public final class PodAllocator {
     targetFloors = new TargetFloors(manager);
     targets = new AllocatorTargets(manager, targetFloors);
     pods.memory.reserveStageAttempts();
-    // Spark reads these settings right after it has constructed the allocator, so the decision to hand over cannot wait
-    // until start(). Without pod snapshots, Spark's lifecycle manager neither deletes pods nor reports losses.
-    conf.set(WATCHER, "false").set(POLLING, "false");
+    // This can't be undone, so the decision to hand over cannot wait until start().
+    PodWatch.disable(conf);
   }
 
   private static <T> FutureTask<T> inBackground(String name, Callable<T> task) {
@@ -154,63 +173,24 @@ public final class PodAllocator {
 
   /** Connects the fleet to the backend. */
   public void start(KubernetesClusterSchedulerBackend backend) {
-    TaskSchedulerImpl scheduler = scheduler(backend);
+    TaskSchedulerImpl scheduler = Backends.scheduler(backend);
     sc = scheduler.sc();
-    // Spark has read both by now. An application may reuse its settings for another SparkContext.
-    conf.remove(WATCHER).remove(POLLING);
+    PodWatch.restoreSettings(conf);
     PhaseSampler phases = new PhaseSampler(manager, backend);
     summary.add(phases::lines);
     long graceMs = 1000 * pods.ownGraceSeconds();
-    Activity activity = new Activity(sc, manager.timer, phases::meanStartupMs, () -> admitted != null && admitted.haveSidecars() ? graceMs : 0,
-        (id, listener) -> admitted.whenEnded(id, listener));
+    Activity activity = new Activity(sc, phases::meanStartupMs, () -> admitted != null && admitted.haveSidecars() ? graceMs : 0);
     sc.addSparkListener(activity);
     summary.add(losses::lines);
     executors = manager.attach(backend, scheduler, backend::doRemoveExecutor, this::onLoss);
-    List<TaskResults.Handler> handlers = new ArrayList<>();
-    Decommissioner decommissioner = null;
-    if (new Policies(conf).decommissions) {
-      hooks = new HookAdmission(conf, client, pods, manager);
-      admitted = new AdmittedPods(conf, manager.timer, this::pod, executors::dismiss);
-      sc.addSparkListener(admitted);
-      decommissioner = new Decommissioner(backend, scheduler, manager, executors, targetFloors, admitted, migratesOnItsOwn,
-          pods.hasOwnHook());
-      summary.add(decommissioner::lines);
-      losses.includeTerminating(decommissioner::countTerminating);
-      handlers.add(decommissioner);
-    }
-    pods.fallback.report(manager, summary);
-    if (pods.fallback.isConfigured()) {
-      new FallbackStarts(pods.fallback, manager, executors, this::listPods).start();
-    }
-    executors.setDisruptionHandler(new PodDisruptions(conf, executors, decommissioner, manager.timer, id -> pod(id).get())::onDisrupted);
+    poller = new BackendPoller(conf, backend, executors, this::onRegistered, manager.timer);
     failureLimit.attach(sc);
     PodRefresher.start(conf, pods, manager);
-    if (pods.memory.isEnabled()) {
-      MemoryGrowth growth = new MemoryGrowth(pods, manager, targetFloors, backend, executors, decommissioner);
-      summary.add(growth::lines);
-      // A task that runs out of memory on a leaving executor needs a larger one too.
-      handlers.add(0, growth);
-    }
+    startLoop(backend, activity);
     summary.add(activity::lines);
     PeakMemory peaks = new PeakMemory(manager.groups);
     sc.addSparkListener(peaks);
     summary.add(peaks::lines);
-    if (!handlers.isEmpty()) {
-      TaskResults.install(scheduler, handlers);
-    }
-    poller = new BackendPoller(conf, backend, executors, this::onRegistered, manager.timer);
-    if (decommissioner != null && new Policies(conf).scalesIn) {
-      scaleOut = new ScaleOut(backend, scheduler, targetFloors, poller::poll);
-      new ScaleIn(backend, scheduler, manager, decommissioner, activity, scaleOut, admitted).start();
-    }
-    manager.timer.every(POLL_INTERVAL, () -> {
-      if (sc.isStopped()) {
-        onContextStopped();
-      } else {
-        poller.poll();
-        manager.abortUnschedulableJobs();
-      }
-    });
     if (AllocatorPods.keepsPods(conf)) {
       // SparkContext.stop waits for its listeners, but not for the timer. The timer covers a dropped event.
       sc.listenerBus().addToManagementQueue(new SparkListener() {
@@ -234,21 +214,65 @@ public final class PodAllocator {
     }
   }
 
+  /** Connects the planners of the options that are on. */
+  private void startLoop(KubernetesClusterSchedulerBackend backend, Activity activity) {
+    Policies policies = new Policies(conf);
+    ControlLoop loop = new ControlLoop(manager.newTimer("evenkeel-loop"), sc::isStopped);
+    Context context = !policies.decommissions && !pods.memory.isEnabled() ? null
+        : new Context(backend, manager, executors, targetFloors, options(), policies.decommissions ? this::diskLimit : null, loop::wake);
+    Decommissioner decommissioner = null;
+    if (policies.decommissions) {
+      hooks = new HookAdmission(conf, client, pods, manager);
+      admitted = new AdmittedPods(conf, manager.timer, this::pod, executors::dismiss);
+      sc.addSparkListener(admitted);
+      decommissioner = new Decommissioner(context, admitted, policies.reroutes);
+      summary.add(decommissioner::lines);
+      losses.includeTerminating(decommissioner::countTerminating);
+    }
+    pods.fallback.report(manager, summary);
+    if (pods.fallback.isConfigured()) {
+      new FallbackStarts(pods.fallback, manager, executors, this::listPods).start();
+    }
+    executors.setDisruptionHandler(new PodDisruptions(conf, executors, decommissioner, manager.timer, id -> pod(id).get())::onDisrupted);
+    MemoryGrowth growth = pods.memory.isEnabled() ? new MemoryGrowth(context, pods) : null;
+    if (growth != null) {
+      summary.add(growth::lines);
+    }
+    if (context != null) {
+      // A task that runs out of memory on a leaving executor needs a larger one too, so growth comes first.
+      context.interceptResults(growth, decommissioner);
+    }
+    scaleIn = policies.scalesIn ? new ScaleIn(context, activity, poller::poll) : null;
+    loop.start(() -> {
+      if (sc.isStopped()) {
+        onContextStopped();
+      } else {
+        poller.poll();
+        manager.abortUnschedulableJobs();
+        activity.sample();
+      }
+    }, context, growth, decommissioner, scaleIn);
+  }
+
+  private Options options() {
+    Options.Builder options = OptionsReader.read(conf);
+    options.migratesOnItsOwn = migratesOnItsOwn;
+    options.sparkKeepsTasks |= pods.hasOwnHook();
+    options.fallbackDelayMs = pods.fallback.delay().toMillis();
+    return options.build();
+  }
+
+  private long diskLimit(int profile) {
+    Groups.Group group = manager.groups.get(profile);
+    return group == null || group.spec == null ? Holding.UNLIMITED : DiskLimit.of(group.spec.at("/template/spec"), admitted.storageLimit(profile));
+  }
+
   private PodResource pod(String executor) {
     return client.pods().inNamespace(conf.get("spark.kubernetes.namespace", "default")).withName(pods.podNamePrefix() + executor);
   }
 
   private List<Pod> listPods() {
     return client.pods().inNamespace(conf.get("spark.kubernetes.namespace", "default")).withLabel("evenkeel.dev/fleet", name).list().getItems();
-  }
-
-  /** Uses reflection, because there is no other way to reach the scheduler while the SparkContext is being constructed. */
-  static TaskSchedulerImpl scheduler(CoarseGrainedSchedulerBackend backend) {
-    try {
-      return (TaskSchedulerImpl) CoarseGrainedSchedulerBackend.class.getField(SCHEDULER_FIELD).get(backend);
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException(e);
-    }
   }
 
   /** As in Spark, waits briefly for the driver's pod to become ready: executors cannot resolve its DNS name before that. */
@@ -299,7 +323,7 @@ public final class PodAllocator {
 
   /** Returns whether a start has failed that only scale-in made necessary, and that the application can do without. */
   private boolean isOptionalStart(ExecutorLoss loss) {
-    return !loss.hadRegistered && scaleOut != null && scaleOut.hasVacancies() && executors.missing(profile -> 1) == 0;
+    return !loss.hadRegistered && scaleIn != null && scaleIn.hasVacancies() && executors.missing(profile -> 1) == 0;
   }
 
   /**

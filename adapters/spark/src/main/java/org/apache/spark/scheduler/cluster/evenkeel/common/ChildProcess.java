@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.spark.SparkException;
@@ -28,12 +29,13 @@ final class ChildProcess {
   private static final Logger LOG = Loggers.of(Fleet.class);
   private static final int STDERR_LINES = 20;
   private static final String GROUP_FIELD = "\"group\":\"";
+  private static final String EXECUTOR_FIELD = "\"executor\":\"";
 
   private final Process process;
   private final String token;
   private final Consumer<JsonNode> onDiagnostic;
   /** Gets the group's name for each request for a new executor. */
-  private final Consumer<String> onCreate;
+  private final BiConsumer<String, String> onCreate;
   private final Thread stdoutReader;
   private final Thread stderrReader;
   private final Deque<String> stderrTail = new ArrayDeque<>();
@@ -43,7 +45,7 @@ final class ChildProcess {
   private volatile String shutdownReason;
 
   ChildProcess(List<String> command, Map<String, String> environment, String token, Consumer<JsonNode> onDiagnostic,
-      Consumer<String> onCreate) throws IOException {
+      BiConsumer<String, String> onCreate) throws IOException {
     this.onCreate = onCreate;
     this.token = token;
     this.onDiagnostic = onDiagnostic;
@@ -89,11 +91,15 @@ final class ChildProcess {
     }
   }
 
+  private static String valueOf(String field, String line) {
+    int start = line.indexOf(field) + field.length();
+    return line.substring(start, line.indexOf('"', start));
+  }
+
   private void onLine(String line) throws IOException {
     // There are several lines per executor. Parsing them all would slow down a large scale-up in a cold JVM.
     if (line.startsWith("{\"type\":\"action\"") && line.contains("\"action\":\"create\"")) {
-      int name = line.indexOf(GROUP_FIELD) + GROUP_FIELD.length();
-      onCreate.accept(line.substring(name, line.indexOf('"', name)));
+      onCreate.accept(valueOf(GROUP_FIELD, line), valueOf(EXECUTOR_FIELD, line));
       return;
     }
     if (!line.contains("\"start\"") && !line.contains("\"stopping\"") && !line.contains("\"trouble\"")) {

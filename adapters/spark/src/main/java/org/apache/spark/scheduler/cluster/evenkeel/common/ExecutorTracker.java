@@ -23,11 +23,10 @@ import org.apache.spark.scheduler.ExecutorLossReason;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
 import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Groups.Group;
-import org.apache.spark.storage.BlockManagerMessages;
-import org.apache.spark.util.ThreadUtils;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.BlockManagers;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.DecommissionReasons;
 import org.slf4j.Logger;
 import scala.Option;
-import scala.reflect.ClassTag$;
 
 /** Reports Spark's view of each executor to Evenkeel, and Evenkeel's notices about executors to Spark. */
 public final class ExecutorTracker {
@@ -58,6 +57,8 @@ public final class ExecutorTracker {
   private final Set<String> releasedBySpark = ConcurrentHashMap.newKeySet();
   /** Executors that have finished their departure, so that it no longer matters how they end. */
   private final Set<String> dismissed = ConcurrentHashMap.newKeySet();
+  /** Executors that scale-in has removed. */
+  private final Set<String> shrunk = ConcurrentHashMap.newKeySet();
   /** The loss reason of each executor that is expected to decommission itself. */
   private final Map<String, String> decommissionReasons = new ConcurrentHashMap<>();
   private volatile Consumer<String> onDisrupted = id -> drain(id, "Evenkeel: the executor is being evicted, preempted or deleted");
@@ -119,6 +120,18 @@ public final class ExecutorTracker {
     return startNotice == null ? null : startNotice.path("executor").asText();
   }
 
+  /** Returns when the executor's pod was requested, or null if that is unknown or has been returned before. */
+  public Long takeCreationTime(String id) {
+    String executor = evenkeelId(id);
+    return executor == null ? null : manager.creations.takeTime(executor);
+  }
+
+  /** Returns the executor's node, or an empty string if it is unknown. */
+  public String nodeOf(String id) {
+    JsonNode startNotice = startNotices.get(id);
+    return startNotice == null ? "" : startNotice.path("node").asText("");
+  }
+
   public void onRegistered(Collection<String> ids) {
     ArrayNode numbers = Fleet.JSON.createArrayNode();
     for (String id : ids) {
@@ -176,11 +189,14 @@ public final class ExecutorTracker {
 
   /** Has Evenkeel remove the executor. Unlike after a drain notice, the executor gets no task from this moment. */
   public void releaseNow(String id, String message) {
-    KillTimeout.without(scheduler, () -> {
-      post(id, "release", null);
-      drain(id, message);
-      return true;
-    });
+    post(id, "release", null);
+    drain(id, message);
+  }
+
+  /** Counts the executor's end as the result of a lower target. */
+  public void onShrunk(String id) {
+    shrunk.add(id);
+    forgetIfLost(id);
   }
 
   /** Reports that Spark is decommissioning the executor, for whatever reason. */
@@ -270,6 +286,9 @@ public final class ExecutorTracker {
 
   private void onLost(String id, JsonNode notice) {
     JsonNode startNotice = startNotices.get(id);
+    if (shrunk.contains(id) && notice.path("cause").asText().equals("released")) {
+      notice = ((ObjectNode) notice).deepCopy().put("cause", "shrunk");
+    }
     if (dismissed.contains(id) && (notice.path("cause").has("app_failed") || notice.path("cause").asText().equals("deleted_by_other"))) {
       notice = ((ObjectNode) notice).deepCopy().put("cause", "released").without("end");
     }
@@ -312,13 +331,8 @@ public final class ExecutorTracker {
     if (scheduler.sc().isStopped() || isRegistered(id)) {
       return;
     }
-    var master = scheduler.sc().env().blockManager().master().driverEndpoint();
-    master.ask(new BlockManagerMessages.GetExecutorEndpointRef(id), ClassTag$.MODULE$.AnyRef()).foreach(endpoint -> {
-      if (((Option<?>) endpoint).isDefined()) {
-        remove.accept(id, new ExecutorExited(-1, false, "Evenkeel: " + lossDescription(id)));
-      }
-      return null;
-    }, ThreadUtils.sameThread());
+    new BlockManagers(scheduler.sc())
+        .ifRegistered(id, endpoint -> remove.accept(id, new ExecutorExited(-1, false, "Evenkeel: " + lossDescription(id))));
   }
 
   private void forget(String id) {
@@ -328,6 +342,7 @@ public final class ExecutorTracker {
     pendingRemovals.remove(id);
     releasedBySpark.remove(id);
     dismissed.remove(id);
+    shrunk.remove(id);
   }
 
   /** Removes state that was added after the lost notice, or concurrently with it. Nothing else would remove it. */
@@ -369,13 +384,7 @@ public final class ExecutorTracker {
     if (!decommissionReasons.containsKey(id)) {
       return;
     }
-    synchronized (backend) {
-      Option<ExecutorDecommissionInfo> current = backend.executorsPendingDecommission().get(id);
-      String message = current.isDefined() ? decommissionReasons.remove(id) : null;
-      if (message != null) {
-        backend.executorsPendingDecommission().put(id, new ExecutorDecommissionInfo(message, current.get().workerHost()));
-      }
-    }
+    DecommissionReasons.replace(backend, id, () -> decommissionReasons.remove(id));
   }
 
   private void reportDrainedWhenIdle(String id) {

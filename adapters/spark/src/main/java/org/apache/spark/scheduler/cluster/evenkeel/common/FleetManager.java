@@ -44,7 +44,7 @@ public final class FleetManager {
   private static final int MAX_TARGET = 1 << 30;
 
   public final Groups groups = new Groups();
-  public final Timer timer = new Timer();
+  public final Timer timer = new Timer("evenkeel-monitor");
   public final Requests requests;
   public final Fleet fleet;
   final CreationLog creations = new CreationLog(groups, timer);
@@ -107,8 +107,8 @@ public final class FleetManager {
   }
 
   /** Returns a timer with a thread of its own, which stops with the fleet. */
-  public Timer newTimer() {
-    Timer created = new Timer();
+  public Timer newTimer(String name) {
+    Timer created = new Timer(name);
     otherTimers.add(created);
     return created;
   }

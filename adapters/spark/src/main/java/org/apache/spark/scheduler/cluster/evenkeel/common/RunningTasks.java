@@ -4,10 +4,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.WeakHashMap;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.spark.scheduler.Schedulable;
 import org.apache.spark.scheduler.TaskInfo;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
@@ -29,21 +26,15 @@ public final class RunningTasks {
    */
   boolean needs(String executor) {
     synchronized (scheduler) {
-      return scheduler.isExecutorBusy(executor) || taskSets(scheduler.rootPool()).anyMatch(tasks -> !on(executor, tasks).isEmpty());
+      return scheduler.isExecutorBusy(executor) || taskSets(scheduler).stream().anyMatch(tasks -> !on(executor, tasks).isEmpty());
     }
-  }
-
-  /** Returns all executors for which {@link #needs} is true. Requires the scheduler lock. */
-  public Set<String> busyExecutors() {
-    return taskSets(scheduler.rootPool()).flatMap(tasks -> Scala.toList(tasks.taskInfos()).stream()).map(entry -> entry._2())
-        .filter(TaskInfo::running).map(TaskInfo::executorId).collect(Collectors.toSet());
   }
 
   /** Counts a node loss for each task on the executor. Returns the highest count among them, or 0 if there are none. */
   int countNodeLoss(String executor) {
     int highest = 0;
     synchronized (scheduler) {
-      for (TaskSetManager tasks : taskSets(scheduler.rootPool()).collect(Collectors.toList())) {
+      for (TaskSetManager tasks : taskSets(scheduler)) {
         for (TaskInfo task : on(executor, tasks)) {
           highest = Math.max(highest, nodeLosses.computeIfAbsent(tasks, key -> new HashMap<>()).merge(task.index(), 1, Integer::sum));
         }
@@ -55,24 +46,40 @@ public final class RunningTasks {
   /** Returns the tasks on the executor, each with its task set. Requires the scheduler lock. */
   public Map<TaskInfo, TaskSetManager> on(String executor) {
     Map<TaskInfo, TaskSetManager> found = new HashMap<>();
-    taskSets(scheduler.rootPool()).forEach(tasks -> on(executor, tasks).forEach(task -> found.put(task, tasks)));
+    taskSets(scheduler).forEach(tasks -> on(executor, tasks).forEach(task -> found.put(task, tasks)));
     return found;
   }
 
   private static List<TaskInfo> on(String executor, TaskSetManager tasks) {
-    List<TaskInfo> found = new ArrayList<>();
-    Scala.toList(tasks.taskInfos()).forEach(entry -> {
-      if (entry._2().running() && entry._2().executorId().equals(executor)) {
-        found.add(entry._2());
-      }
-    });
+    List<TaskInfo> found = running(tasks);
+    found.removeIf(task -> !task.executorId().equals(executor));
     return found;
   }
 
-  /** Returns all task sets in the pool. Spark's own list omits task sets that have no pending tasks. */
-  public static Stream<TaskSetManager> taskSets(Schedulable pool) {
-    return pool instanceof TaskSetManager
-        ? Stream.of((TaskSetManager) pool)
-        : pool.schedulableQueue().stream().flatMap(RunningTasks::taskSets);
+  /** Returns the tasks that are running, or whose result the driver is fetching. Requires the scheduler lock. */
+  public static List<TaskInfo> running(TaskSetManager tasks) {
+    List<TaskInfo> found = new ArrayList<>();
+    for (var all = tasks.taskInfos().valuesIterator(); all.hasNext();) {
+      TaskInfo task = all.next();
+      if (task.running()) {
+        found.add(task);
+      }
+    }
+    return found;
+  }
+
+  /** Returns all task sets. Spark's own list omits those that have no pending tasks. */
+  public static List<TaskSetManager> taskSets(TaskSchedulerImpl scheduler) {
+    List<TaskSetManager> found = new ArrayList<>();
+    addTaskSets(scheduler.rootPool(), found);
+    return found;
+  }
+
+  private static void addTaskSets(Schedulable pool, List<TaskSetManager> found) {
+    if (pool instanceof TaskSetManager) {
+      found.add((TaskSetManager) pool);
+    } else {
+      pool.schedulableQueue().forEach(child -> addTaskSets(child, found));
+    }
   }
 }

@@ -11,7 +11,11 @@ import org.slf4j.Logger;
 public final class Timer {
   private static final Logger LOG = Loggers.of(Timer.class);
 
-  private final ScheduledExecutorService thread = ThreadUtils.newDaemonSingleThreadScheduledExecutor("evenkeel-monitor");
+  private final ScheduledExecutorService thread;
+
+  public Timer(String name) {
+    thread = ThreadUtils.newDaemonSingleThreadScheduledExecutor(name);
+  }
 
   /** Returns the time on a clock that never jumps. */
   public static long nowMs() {

@@ -9,7 +9,6 @@ import java.util.concurrent.locks.Lock;
 import java.util.stream.Collectors;
 import org.apache.spark.ShuffleStatus;
 import org.apache.spark.scheduler.MapStatus;
-import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
 import org.apache.spark.storage.BlockManagerId;
 import org.objenesis.ObjenesisHelper;
 import scala.Function1;
@@ -22,9 +21,15 @@ import scala.Function1;
  * ones must stay in the array, because Spark compares their checksums with those of the next
  * attempt.
  */
+@Patch(neededBy = Patch.Feature.MIGRATION)
 final class GuardedShuffleStatus extends ShuffleStatus {
-  /** Both methods are called with the shuffle's lock. */
+  private static final Field LOCK = Members.field(ShuffleStatus.class, "writeLock");
+
+  /** The methods are called with the shuffle's lock. */
   interface Listener {
+    /** Returns whether lookups may show a move only after {@link #publishMoves}. */
+    boolean collectsMoves();
+
     void onDiscarded();
 
     void onIgnored(int shuffle, long mapId);
@@ -38,6 +43,8 @@ final class GuardedShuffleStatus extends ShuffleStatus {
 
   private Set<Long> discardedIds;
   private boolean isRemovingLostOutputs;
+  private boolean isCollectingMove;
+  private volatile boolean hasUnpublishedMoves;
 
   /**
    * @deprecated The parameters of Spark's constructor depend on its version. Use {@link #replace}.
@@ -60,7 +67,7 @@ final class GuardedShuffleStatus extends ShuffleStatus {
           field.set(guarded, field.get(original));
         }
       }
-      guarded.lock = (Lock) Scala.getField(original, "writeLock");
+      guarded.lock = (Lock) LOCK.get(original);
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(e);
     }
@@ -97,6 +104,8 @@ final class GuardedShuffleStatus extends ShuffleStatus {
     lock.lock();
     try {
       super.removeOutputsByFilter(filter);
+      // A lost executor no longer serves the outputs that have left it.
+      publishMoves();
       if (!isRemovingLostOutputs) {
         discardedIds =
             Arrays.stream(mapStatusesDeleted())
@@ -119,10 +128,36 @@ final class GuardedShuffleStatus extends ShuffleStatus {
       if (discardedIds.contains(mapId)) {
         listener.onIgnored(shuffle, mapId);
       } else {
+        int available = numAvailableMapOutputs();
+        isCollectingMove = listener.collectsMoves();
         super.updateMapOutput(mapId, location);
+        isCollectingMove = false;
+        if (numAvailableMapOutputs() != available) {
+          publishMoves(); // A lost output has returned.
+        }
+      }
+    } finally {
+      isCollectingMove = false;
+      lock.unlock();
+    }
+  }
+
+  @Override
+  public void invalidateSerializedMapOutputStatusCache() {
+    lock.lock();
+    try {
+      hasUnpublishedMoves = isCollectingMove;
+      if (!isCollectingMove) {
+        super.invalidateSerializedMapOutputStatusCache();
       }
     } finally {
       lock.unlock();
+    }
+  }
+
+  void publishMoves() {
+    if (hasUnpublishedMoves) {
+      invalidateSerializedMapOutputStatusCache();
     }
   }
 }

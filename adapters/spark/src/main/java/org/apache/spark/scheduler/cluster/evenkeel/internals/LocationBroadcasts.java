@@ -1,8 +1,15 @@
 package org.apache.spark.scheduler.cluster.evenkeel.internals;
 
+import java.lang.reflect.Field;
 import java.time.Duration;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Map.Entry;
+import java.util.stream.Stream;
+import org.apache.spark.MapOutputTrackerMaster;
+import org.apache.spark.ShuffleStatus;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
 import org.apache.spark.broadcast.Broadcast;
@@ -14,57 +21,112 @@ import org.slf4j.Logger;
 import scala.reflect.ClassTag;
 
 /**
- * Delays the destruction of the broadcasts in which Spark sends the locations of a large shuffle.
- * Spark destroys such a broadcast whenever a block moves, and a task that is reading it then gets a
- * fetch failure.
+ * Controls how the locations of map outputs reach the executors while blocks move.
+ *
+ * <p>Spark serializes a shuffle's locations again after each move, and destroys the broadcast of
+ * the previous ones. A task that is reading that broadcast gets a fetch failure. This class delays
+ * the destruction. It can also collect the moves until {@link #publishMoves}, which is safe for as
+ * long as the executors that the blocks have left stay alive.
  */
+@Patch(neededBy = Patch.Feature.DECOMMISSION, sparkIssue = "SPARK-38101", isOptional = true)
 public final class LocationBroadcasts extends BroadcastManager {
   private static final Logger LOG = Loggers.of(LocationBroadcasts.class);
 
   /** An executor reads the broadcast as soon as it has asked for it. */
   private static final Duration DELAY = Duration.ofSeconds(30);
 
+  /** Above this total, the oldest broadcasts are destroyed early. The newest one always stays. */
+  static final long MAX_RETAINED_BYTES = 64_000_000;
+
   private final BroadcastManager spark;
   private final Timer timer;
-  private final Set<Broadcast<?>> retained = ConcurrentHashMap.newKeySet();
+  final boolean collectsMoves;
 
-  LocationBroadcasts(SparkConf conf, BroadcastManager spark, Timer timer) {
+  /** The size of each broadcast that Spark has destroyed, oldest first. It is its own lock. */
+  private final Map<Broadcast<?>, Long> retained = new LinkedHashMap<>();
+
+  /** A class of its own, so that {@link #install} can catch the error of a missing field. */
+  private static final class Tracker {
+    static final Field MANAGER = Members.field(MapOutputTrackerMaster.class, "broadcastManager");
+  }
+
+  LocationBroadcasts(SparkConf conf, BroadcastManager spark, Timer timer, boolean collectsMoves) {
     super(true, conf);
     this.spark = spark;
     this.timer = timer;
+    this.collectsMoves = collectsMoves;
   }
 
   /** Replaces the manager of the map output tracker, which uses it only for these broadcasts. */
-  public static void install(SparkContext sc, Timer timer) {
+  public static void install(SparkContext sc, Timer timer, boolean collectsMoves) {
     try {
-      Scala.setField(
+      Members.set(
+          Tracker.MANAGER,
           sc.env().mapOutputTracker(),
-          "broadcastManager",
-          new LocationBroadcasts(sc.conf(), sc.env().broadcastManager(), timer));
-    } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
+          new LocationBroadcasts(sc.conf(), sc.env().broadcastManager(), timer, collectsMoves));
+    } catch (RuntimeException | LinkageError e) {
       LOG.warn(
           "A task of a large shuffle may get a fetch failure while blocks move, because this build of Spark differs from Apache's: {}",
           e.toString());
     }
   }
 
+  /** Makes later lookups return the current locations. */
+  public static void publishMoves(MapOutputTrackerMaster tracker) {
+    for (var shuffle : Scala.toList(tracker.shuffleStatuses())) {
+      ShuffleStatus status = shuffle._2();
+      if (status instanceof GuardedShuffleStatus) {
+        ((GuardedShuffleStatus) status).publishMoves();
+      }
+    }
+  }
+
   @Override
   public <T> Broadcast<T> newBroadcast(
       T value, boolean isLocal, boolean isSerializedOnly, ClassTag<T> type) {
-    return new Delayed<>(spark.newBroadcast(value, isLocal, isSerializedOnly, type), type);
+    long bytes =
+        value instanceof byte[][]
+            ? Stream.of((byte[][]) value).mapToLong(chunk -> chunk.length).sum()
+            : 0;
+    // The driver stores the value, and a copy of it in pieces.
+    return new Delayed<>(
+        spark.newBroadcast(value, isLocal, isSerializedOnly, type), type, 2 * bytes);
   }
 
   /** Call this after a rollback: the old locations may name outputs that no task must read. */
   void destroyRetained() {
-    retained.forEach(this::destroy);
+    List<Broadcast<?>> all;
+    synchronized (retained) {
+      all = List.copyOf(retained.keySet());
+    }
+    all.forEach(this::destroy);
+  }
+
+  private void retain(Broadcast<?> broadcast, long bytes) {
+    List<Broadcast<?>> excess = new ArrayList<>();
+    synchronized (retained) {
+      long total = bytes + retained.values().stream().mapToLong(size -> size).sum();
+      for (Entry<Broadcast<?>, Long> older : retained.entrySet()) {
+        if (total > MAX_RETAINED_BYTES) {
+          total -= older.getValue();
+          excess.add(older.getKey());
+        }
+      }
+      retained.put(broadcast, bytes);
+    }
+    excess.forEach(this::destroy);
+    timer.after(DELAY, () -> destroy(broadcast));
   }
 
   /** Logs an error, as Spark does. It must not reach the scheduler, which would stop. */
   private void destroy(Broadcast<?> broadcast) {
-    try {
-      if (retained.remove(broadcast)) {
-        broadcast.destroy();
+    synchronized (retained) {
+      if (retained.remove(broadcast) == null) {
+        return;
       }
+    }
+    try {
+      broadcast.destroy();
     } catch (Exception e) {
       LOG.warn("Failed to destroy {}", broadcast, e);
     }
@@ -74,10 +136,12 @@ public final class LocationBroadcasts extends BroadcastManager {
     private static final long serialVersionUID = 1;
 
     private final Broadcast<T> broadcast;
+    private final long bytes;
 
-    Delayed(Broadcast<T> broadcast, ClassTag<T> type) {
+    Delayed(Broadcast<T> broadcast, ClassTag<T> type, long bytes) {
       super(broadcast.id(), type);
       this.broadcast = broadcast;
+      this.bytes = bytes;
     }
 
     @Override
@@ -92,8 +156,7 @@ public final class LocationBroadcasts extends BroadcastManager {
 
     @Override
     public void doDestroy(boolean isBlocking) {
-      retained.add(broadcast);
-      timer.after(DELAY, () -> LocationBroadcasts.this.destroy(broadcast));
+      retain(broadcast, bytes);
     }
 
     /** Executors receive Spark's own object. */

@@ -16,6 +16,7 @@ import scala.Option;
  * Ensures that no block migration brings back data that Spark has discarded. This applies to the
  * allocator, also after a hand-over, and to the masters.
  */
+@Patch(neededBy = Patch.Feature.MIGRATION)
 public final class MigrationGuards {
   private static final Logger LOG = Loggers.of(MigrationGuards.class);
   private static final String MIGRATION = "spark.storage.decommission.enabled";

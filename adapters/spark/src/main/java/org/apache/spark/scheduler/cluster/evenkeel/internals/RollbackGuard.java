@@ -1,5 +1,6 @@
 package org.apache.spark.scheduler.cluster.evenkeel.internals;
 
+import java.lang.reflect.Field;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
@@ -7,7 +8,6 @@ import org.apache.spark.MapOutputTrackerMaster;
 import org.apache.spark.ShuffleStatus;
 import org.apache.spark.scheduler.MapStatus;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
-import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
 import org.apache.spark.storage.BlockManagerId;
 import org.slf4j.Logger;
 import scala.Option;
@@ -20,9 +20,11 @@ import scala.collection.concurrent.Map;
  * <p>Every supported Spark rolls back barrier stages and indeterminate RDDs. From 4.1, it can also
  * roll back the successors of a stage whose checksums have changed.
  */
+@Patch(neededBy = Patch.Feature.MIGRATION)
 final class RollbackGuard implements GuardedShuffleStatus.Listener {
   private static final Logger LOG = Loggers.of(RollbackGuard.class);
-  private static final String SHUFFLES = "shuffleStatuses";
+  private static final Field SHUFFLES =
+      Members.field(MapOutputTrackerMaster.class, "shuffleStatuses");
 
   /** Spark's own shuffle ids are not negative. */
   private static final int PROBE = -1;
@@ -35,17 +37,17 @@ final class RollbackGuard implements GuardedShuffleStatus.Listener {
 
   /** Call this before the first job. If it throws, the tracker works as before. */
   @SuppressWarnings("deprecation") // Only this converter exists in both Scala 2.12 and 2.13.
-  static void install(MapOutputTrackerMaster tracker) throws ReflectiveOperationException {
+  static void install(MapOutputTrackerMaster tracker) {
     RollbackGuard guard = new RollbackGuard(tracker);
     Map<Object, ShuffleStatus> original = tracker.shuffleStatuses();
-    Scala.setField(
-        tracker,
+    Members.set(
         SHUFFLES,
+        tracker,
         scala.collection.JavaConverters.mapAsScalaConcurrentMap(guard.new Shuffles()));
     try {
       probe(tracker);
     } catch (RuntimeException | LinkageError e) {
-      Scala.setField(tracker, SHUFFLES, original);
+      Members.set(SHUFFLES, tracker, original);
       throw e;
     }
   }
@@ -66,6 +68,12 @@ final class RollbackGuard implements GuardedShuffleStatus.Listener {
       throw new IllegalStateException("a migration restores a map output after a rollback");
     }
     tracker.unregisterShuffle(PROBE);
+  }
+
+  @Override
+  public boolean collectsMoves() {
+    return tracker.broadcastManager() instanceof LocationBroadcasts
+        && ((LocationBroadcasts) tracker.broadcastManager()).collectsMoves;
   }
 
   @Override

@@ -24,6 +24,7 @@ import scala.reflect.ClassTag;
  * has arrived. This class then removes the RDD a second time.
  */
 @SuppressWarnings("serial") // The reference never leaves the driver.
+@Patch(neededBy = Patch.Feature.MIGRATION)
 final class UnpersistGuard extends ForwardingEndpointRef {
   private final BooleanSupplier isMigrating;
 

@@ -22,7 +22,7 @@ import org.apache.spark.network.server.TransportServer;
 import org.apache.spark.network.util.ConfigProvider;
 import org.apache.spark.network.util.MapConfigProvider;
 import org.apache.spark.network.util.TransportConf;
-import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.Fields;
 import org.apache.spark.ui.SparkUI;
 
 /**
@@ -73,38 +73,38 @@ final class DriverIsolation {
     byte[] secret = new byte[32];
     new SecureRandom().nextBytes(secret);
     // The secret stays out of the SparkConf, which executors, the UI and the event log receive.
-    Scala.setField(security, "secretKey", Base64.getEncoder().encodeToString(secret));
-    Scala.setField(security, "authOn", true);
+    Fields.set(security, "secretKey", Base64.getEncoder().encodeToString(secret));
+    Fields.set(security, "authOn", true);
     // The block manager opens its port later, with the settings from above.
-    Scala.setField(sc.env().blockManager().blockTransferService(), "authEnabled", true);
+    Fields.set(sc.env().blockManager().blockTransferService(), "authEnabled", true);
     reopenRpc(sc.env().rpcEnv(), conf, security);
   }
 
   @SuppressWarnings("unchecked")
   private static void reopenRpc(Object rpcEnv, SparkConf conf, SecurityManager security) throws Exception {
-    TransportConf transport = (TransportConf) Scala.getField(rpcEnv, "transportConf");
+    TransportConf transport = (TransportConf) Fields.get(rpcEnv, "transportConf");
     // The transport has its own copy of the settings.
     if (!security.getRpcSSLOptions().enabled()) {
       Map<String, String> settings = new HashMap<>();
-      ((ConfigProvider) Scala.getField(transport, "conf")).getAll().forEach(entry -> settings.put(entry.getKey(), entry.getValue()));
+      ((ConfigProvider) Fields.get(transport, "conf")).getAll().forEach(entry -> settings.put(entry.getKey(), entry.getValue()));
       ENCRYPTION.keySet().forEach(key -> settings.put(key, conf.get(key)));
-      Scala.setField(transport, "conf", new MapConfigProvider(settings));
+      Fields.set(transport, "conf", new MapConfigProvider(settings));
     }
-    ((List<TransportClientBootstrap>) Scala.getField(Scala.getField(rpcEnv, "clientFactory"), "clientBootstraps"))
+    ((List<TransportClientBootstrap>) Fields.get(Fields.get(rpcEnv, "clientFactory"), "clientBootstraps"))
         .add(new AuthClientBootstrap(transport, security.getSaslUser(), security));
-    TransportServer server = (TransportServer) Scala.getField(rpcEnv, "server");
+    TransportServer server = (TransportServer) Fields.get(rpcEnv, "server");
     int port = server.getPort();
     server.close();
     String host = conf.get("spark.driver.bindAddress", conf.get("spark.driver.host"));
-    TransportContext context = (TransportContext) Scala.getField(rpcEnv, "transportContext");
+    TransportContext context = (TransportContext) Fields.get(rpcEnv, "transportContext");
     var bootstraps = List.of(AuthenticatedFiles.around(new AuthServerBootstrap(transport, security)));
-    Scala.setField(rpcEnv, "server", rebind(() -> context.createServer(host, port, bootstraps)));
+    Fields.set(rpcEnv, "server", rebind(() -> context.createServer(host, port, bootstraps)));
   }
 
   /** Jetty's package name differs between Spark's builds, so its methods are called by name. */
   private static void moveToLoopback(SparkUI ui) throws Exception {
     String loopback = InetAddress.getLoopbackAddress().getHostAddress();
-    Object server = call(((scala.Option<?>) Scala.getField(ui, "serverInfo")).get(), "server");
+    Object server = call(((scala.Option<?>) Fields.get(ui, "serverInfo")).get(), "server");
     for (Object connector : (Object[]) call(server, "getConnectors")) {
       Object port = call(connector, "getLocalPort");
       call(connector, "stop");
@@ -113,7 +113,7 @@ final class DriverIsolation {
       rebind(() -> call(connector, "open"));
       call(connector, "start");
     }
-    Scala.setField(ui, "publicHostName", loopback.contains(":") ? "[" + loopback + "]" : loopback);
+    Fields.set(ui, "publicHostName", loopback.contains(":") ? "[" + loopback + "]" : loopback);
   }
 
   /** Binds a port that was just closed. The JVM frees it only once the thread that accepts connections has woken up. */

@@ -27,6 +27,7 @@ import org.apache.spark.scheduler.cluster.evenkeel.common.Groups.Group;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Settings;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.Fields;
 import org.apache.spark.scheduler.cluster.evenkeel.internals.MigrationGuards;
 import org.slf4j.Logger;
 import scala.Function1;
@@ -135,7 +136,7 @@ public final class EvenkeelBackend extends CoarseGrainedSchedulerBackend {
    */
   private void enableStageLevelScheduling() {
     try {
-      Scala.setField(sc.resourceProfileManager(), "isStandaloneOrLocalCluster", true);
+      Fields.set(sc.resourceProfileManager(), "isStandaloneOrLocalCluster", true);
     } catch (ReflectiveOperationException | RuntimeException e) {
       LOG.info("Cannot enable stage-level scheduling on this version of Spark: {}", e.toString());
     }

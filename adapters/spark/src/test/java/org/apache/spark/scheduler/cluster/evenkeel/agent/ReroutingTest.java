@@ -19,6 +19,7 @@ import org.apache.spark.network.buffer.ManagedBuffer;
 import org.apache.spark.network.shuffle.BlockFetchingListener;
 import org.apache.spark.network.shuffle.BlockStoreClient;
 import org.apache.spark.network.shuffle.DownloadFileManager;
+import org.apache.spark.scheduler.cluster.evenkeel.agent.internals.ShuffleClient;
 import org.apache.spark.storage.BlockManagerId;
 import org.junit.jupiter.api.Test;
 import scala.Option;
@@ -134,7 +135,7 @@ final class ReroutingTest {
 
   @Test
   void everyMethodOfSparksClientIsForwarded() {
-    assertNull(ReroutingClient.missingMethod());
+    assertNull(ShuffleClient.missingMethod(ReroutingClient.class));
   }
 
   @Test
@@ -222,21 +223,20 @@ final class ReroutingTest {
     long move = cluster.log.add("1", 0);
     cluster.poll();
     cluster.poll();
-    assertFalse(cluster.log.follows(READER, 0, move));
+    assertFalse(follows(cluster.log, 0, move));
     cluster.deliverAll();
     cluster.fetch("2", "b");
     cluster.poll();
-    assertTrue(cluster.log.follows(READER, 0, move));
+    assertTrue(follows(cluster.log, 0, move));
   }
 
   @Test
   void aTaskWithoutAnAgentNeverFollows() {
     MoveLog log = new MoveLog();
     long move = log.add("1", 0);
-    assertFalse(log.follows(READER, 7, move));
+    assertFalse(follows(log, 7, move));
     log.onPoll(READER, move, move, 7);
-    assertEquals(
-        List.of(false, true), List.of(log.follows(READER, 6, move), log.follows(READER, 7, move)));
+    assertEquals(List.of(false, true), List.of(follows(log, 6, move), follows(log, 7, move)));
   }
 
   @Test
@@ -344,8 +344,11 @@ final class ReroutingTest {
           .entrySet()
           .removeIf(
               entry ->
-                  cluster.log.follows(READER, 0, entry.getValue())
-                      && cluster.gone.add(entry.getKey()));
+                  follows(cluster.log, 0, entry.getValue()) && cluster.gone.add(entry.getKey()));
     }
+  }
+
+  private static boolean follows(MoveLog log, long task, long move) {
+    return task >= log.firstTaskOf(READER) && log.settledOf(READER) >= move;
   }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.util.List;
 import org.apache.spark.SparkConf;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.ProfileMemory;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
 import org.junit.jupiter.api.Test;
 
@@ -14,10 +15,10 @@ import org.junit.jupiter.api.Test;
 final class OptionChecksTest {
   @Test
   void apacheSparkHasEverything() {
-    assertNull(OptionChecks.problem(OptionChecks.MEMORY));
-    assertNull(OptionChecks.problem(OptionChecks.DECOMMISSION));
-    assertNull(OptionChecks.problem(OptionChecks.REROUTE));
-    assertNull(OptionChecks.problem(OptionChecks.SCALE_IN));
+    assertNull(OptionChecks.ofRunningSpark().problem(OptionChecks.MEMORY));
+    assertNull(OptionChecks.ofRunningSpark().problem(OptionChecks.DECOMMISSION));
+    assertNull(OptionChecks.ofRunningSpark().problem(OptionChecks.REROUTE));
+    assertNull(OptionChecks.ofRunningSpark().problem(OptionChecks.SCALE_IN));
   }
 
   @Test

@@ -5,11 +5,18 @@ import static org.apache.spark.scheduler.cluster.evenkeel.common.Fixtures.conf;
 import static org.apache.spark.scheduler.cluster.evenkeel.common.Fixtures.json;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import org.apache.spark.SparkConf;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.DecommissionSetup;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.Fallback;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.ProfileMemory;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.reader.BlockSettings;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.reader.OptionsReader;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.Options;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Settings;
 import org.junit.jupiter.api.Test;
@@ -66,11 +73,17 @@ final class SettingsTest {
   @Test
   void anApplicationsIdleTimeoutReplacesTheMeasuredOne() {
     SparkConf conf = conf(Policies.SCALE_IN, "true").set("spark.dynamicAllocation.enabled", "true");
-    ObjectNode group = (ObjectNode) json("");
-    ScaleIn.configure(conf, group);
-    assertEquals(json("'scale_down': 'idle', 'consolidate': true, 'auto_idle_timeout': true, 'idle_timeout': '60s'"), group);
-    ScaleIn.configure(conf.set("spark.dynamicAllocation.executorIdleTimeout", "5m"), group);
-    assertEquals(json("'scale_down': 'idle', 'consolidate': true, 'auto_idle_timeout': false, 'idle_timeout': '300s'"), group);
+    assertFalse(OptionsReader.read(conf).hasOwnIdleTimeout);
+    Options options = OptionsReader.read(conf.set("spark.dynamicAllocation.executorIdleTimeout", "5m")).build();
+    assertEquals(List.of(true, 300_000L), List.of(options.hasOwnIdleTimeout, options.sparkIdleTimeoutMs));
+  }
+
+  @Test
+  void everyKindOfExclusionIsRecognized() {
+    assertFalse(OptionsReader.read(conf()).excludesOnFailure);
+    for (String kind : List.of("blacklist", "excludeOnFailure", "excludeOnFailure.application", "excludeOnFailure.taskAndStage")) {
+      assertTrue(OptionsReader.read(conf("spark." + kind + ".enabled", "true")).excludesOnFailure, kind);
+    }
   }
 
   @Test
@@ -105,11 +118,11 @@ final class SettingsTest {
       SparkConf conf = conf(Policies.DECOMMISSION, "true").set(signalSetting, "true");
       assertEquals(signalSetting.equals(Policies.ON_SIGNAL), DecommissionSetup.warnings(conf).toString().contains("moves no data"));
       DecommissionSetup.configureDriver(conf);
-      assertEquals("unset", conf.get(Blocks.MIGRATION_SETTING, "unset"));
+      assertEquals("unset", conf.get(BlockSettings.MIGRATION, "unset"));
     }
     SparkConf conf = conf(Policies.DECOMMISSION, "true");
     DecommissionSetup.configureDriver(conf);
-    assertEquals("true", conf.get(Blocks.MIGRATION_SETTING));
+    assertEquals("true", conf.get(BlockSettings.MIGRATION));
   }
 
   @Test

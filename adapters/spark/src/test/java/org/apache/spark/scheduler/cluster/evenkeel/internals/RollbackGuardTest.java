@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.reflect.Proxy;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.spark.MapOutputTrackerMaster;
@@ -31,12 +32,12 @@ final class RollbackGuardTest {
   private final SparkConf conf =
       new SparkConf(false).set("spark.shuffle.mapOutput.dispatcher.numThreads", "1");
   private final LocationBroadcasts broadcasts =
-      new LocationBroadcasts(conf, new CountingBroadcasts(), new Timer());
+      new LocationBroadcasts(conf, new CountingBroadcasts(), new Timer("test"), true);
   private final MapOutputTrackerMaster tracker = new MapOutputTrackerMaster(conf, broadcasts, true);
   private int destroyedBroadcasts;
 
   @BeforeEach
-  void install() throws ReflectiveOperationException {
+  void install() {
     RollbackGuard.install(tracker);
     assertTrue(tracker.shuffleStatuses().isEmpty());
     tracker.registerShuffle(SHUFFLE, 1, 1);
@@ -109,6 +110,49 @@ final class RollbackGuardTest {
     assertEquals(0, destroyedBroadcasts);
     rollBack();
     assertEquals(1, destroyedBroadcasts);
+  }
+
+  @Test
+  void onlyTheNewestLocationsAreRetainedAboveTheLimit() {
+    byte[][] locations = {new byte[(int) (LocationBroadcasts.MAX_RETAINED_BYTES / 5)]};
+    for (int count = 1; count <= 5; count++) {
+      broadcasts.newBroadcast(locations, true, false, ClassTag$.MODULE$.AnyRef()).destroy();
+      assertEquals(Math.max(0, count - 2), destroyedBroadcasts);
+    }
+  }
+
+  @Test
+  void movesReachTheLookupsWhenTheyArePublishedOrAnExecutorIsLost() throws Exception {
+    register(7);
+    List<Runnable> causes =
+        List.of(
+            () -> LocationBroadcasts.publishMoves(tracker),
+            () -> tracker.removeOutputsOnExecutor("1"));
+    for (Runnable cause : causes) {
+      cacheLocations();
+      assertTrue(migrate(7));
+      assertTrue(areLocationsCached());
+      cause.run();
+      assertFalse(areLocationsCached());
+    }
+  }
+
+  @Test
+  void aLostOutputThatReturnsIsPublishedAtOnce() throws Exception {
+    register(7);
+    tracker.removeOutputsOnExecutor("1");
+    cacheLocations();
+    assertTrue(migrate(7));
+    assertFalse(areLocationsCached());
+  }
+
+  private void cacheLocations() throws ReflectiveOperationException {
+    Fields.set(tracker.shuffleStatuses().apply(SHUFFLE), "cachedSerializedMapStatus", new byte[1]);
+  }
+
+  private boolean areLocationsCached() throws ReflectiveOperationException {
+    return Fields.get(tracker.shuffleStatuses().apply(SHUFFLE), "cachedSerializedMapStatus")
+        != null;
   }
 
   /** A version of Spark on which this test fails no longer needs the guard. */

@@ -1,0 +1,154 @@
+package org.apache.spark.scheduler.cluster.evenkeel.allocator.actions;
+
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.apache.spark.SparkContext;
+import org.apache.spark.scheduler.ExecutorDecommissionInfo;
+import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerExecutorAdded;
+import org.apache.spark.scheduler.SparkListenerExecutorRemoved;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.report.Activity;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein.ScaleInPlan;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein.ScaleInPlanner;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein.Vacancies;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.AppView;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.DataIds;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.ExecutorView;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
+import org.apache.spark.scheduler.cluster.evenkeel.common.RunningTasks;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Timer;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.DefaultParallelism;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.IdleTracking;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.KillTimeout;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.LocalityWaits;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.ServedFiles;
+import org.slf4j.Logger;
+import scala.Option;
+
+/** Connects the {@link ScaleInPlanner} to Spark, and executes its plans. */
+public final class ScaleIn extends SparkListener {
+  private static final Logger LOG = Loggers.of(ScaleIn.class);
+
+  private final Context context;
+  private final SparkContext sc;
+  private final ScaleInPlanner planner;
+  private final Activity activity;
+  private final Runnable reportRegistrations;
+  private final IdleTracking idleTracking;
+  private final DefaultParallelism parallelism;
+  private final LocalityWaits locality;
+
+  /** The cores of an executor in each profile. */
+  private final Map<Integer, Integer> cores = new ConcurrentHashMap<>();
+
+  private volatile DataIds liveData = DataIds.NONE;
+  private volatile boolean hasVacancies;
+
+  /** {@code reportRegistrations} tells Evenkeel which executors have registered. */
+  public ScaleIn(Context context, Activity activity, Runnable reportRegistrations) {
+    this.context = context;
+    this.sc = context.scheduler.sc();
+    this.activity = activity;
+    this.reportRegistrations = reportRegistrations;
+    this.planner = new ScaleInPlanner(context.options, Timer.nowMs());
+    this.idleTracking = IdleTracking.install(sc);
+    this.parallelism = new DefaultParallelism(context.backend);
+    this.locality = new LocalityWaits(sc.conf());
+    ServedFiles.install(sc);
+    sc.listenerBus().addToManagementQueue(this);
+    context.reader.add(
+        (view, executors) -> {
+          view.startupMs = activity.startupMs();
+          view.sidecarGraceMs = activity.sidecarGraceMs();
+          view.liveData =
+              new DataIds(
+                  ids(context.scheduler.mapOutputTracker().shuffleStatuses().keySet()),
+                  ids(sc.getPersistentRDDs().keySet()));
+        });
+  }
+
+  private static Set<Integer> ids(scala.collection.Iterable<Object> keys) {
+    return Scala.toList(keys).stream().map(Integer.class::cast).collect(Collectors.toSet());
+  }
+
+  /** Returns whether the application would have more executors without scale-in. */
+  public boolean hasVacancies() {
+    return hasVacancies;
+  }
+
+  @Override
+  public void onExecutorAdded(SparkListenerExecutorAdded added) {
+    cores.put(added.executorInfo().resourceProfileId(), added.executorInfo().totalCores());
+    if (hasVacancies) {
+      context.wake.run();
+    }
+  }
+
+  /** The default parallelism is too low until the next tick. */
+  @Override
+  public void onExecutorRemoved(SparkListenerExecutorRemoved removed) {
+    if (hasVacancies) {
+      context.wake.run();
+    }
+  }
+
+  /** {@code mayRemove} is false if another planner has removed executors since the view. */
+  public void tick(AppView view, boolean mayRemove) {
+    liveData = view.liveData;
+    ScaleInPlan plan = planner.plan(view);
+    if (!plan.floors.isEmpty()) {
+      // A lower floor would otherwise delete an executor that has just registered, as a pending
+      // pod.
+      reportRegistrations.run();
+    }
+    context.begin(view, plan, TargetFloors.Purpose.VACANCIES, LOG);
+    parallelism.setAddedCores(
+        plan.absent.entrySet().stream()
+            .mapToInt(absent -> absent.getValue() * cores.getOrDefault(absent.getKey(), 1))
+            .sum());
+    locality.update(!plan.movedData.shuffles.isEmpty(), !plan.movedData.rdds.isEmpty());
+    plan.retained.forEach((id, data) -> idleTracking.retain(id, data.shuffles, data.rdds));
+    activity.setAwaited(plan.awaited);
+    hasVacancies = plan.hasVacancies;
+    for (Vacancies.Vacancy vacancy : plan.removed) {
+      if (mayRemove
+          && KillTimeout.without(
+              context.scheduler, () -> removeIfStillIdle(view, vacancy.executor))) {
+        onRemoved(vacancy);
+      }
+    }
+  }
+
+  /**
+   * Checks the decision again, because the removal can't be taken back. The scheduler lock keeps a
+   * task from starting in between.
+   */
+  private boolean removeIfStillIdle(AppView view, String id) {
+    int profile = view.executors.get(id).profile;
+    Set<String> stages = new HashSet<>();
+    RunningTasks.taskSets(context.scheduler).forEach(tasks -> stages.add(tasks.name()));
+    boolean isUnchanged =
+        !context.tasks.hasWorked(id)
+            && context.manager.groups.get(profile).target <= view.profiles.get(profile).target
+            && context.disruptions.size() == view.disruptions.size()
+            && context.backend.totalRegisteredExecutors().get() >= view.executors.size()
+            && stages.equals(view.stages.stream().map(it -> it.name).collect(Collectors.toSet()));
+    var reason = new ExecutorDecommissionInfo("Evenkeel: the executor was idle", Option.empty());
+    return isUnchanged && context.backend.decommissionExecutor(id, reason, false, true);
+  }
+
+  private void onRemoved(Vacancies.Vacancy vacancy) {
+    String id = vacancy.executor;
+    LOG.info("Removing executor {}, because it is idle", id);
+    context.reader.recordOf(id).removal = ExecutorView.Removal.IDLE;
+    context.executors.onShrunk(id);
+    idleTracking.markDecommissioned(id);
+    activity.onReleased(id, vacancy.timeoutAtMs, () -> vacancy.data.overlaps(liveData));
+    hasVacancies = true;
+    context.wake.run();
+  }
+}

@@ -1,0 +1,181 @@
+package org.apache.spark.scheduler.cluster.evenkeel.allocator.memory;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.memory.ExecutorSizes.Executor;
+
+/**
+ * Decides how one resource profile gets enough large executors for the tasks that need them: by replacing small executors, or by
+ * adding large ones beside them. An executor that holds data is removed only if the data can move.
+ */
+final class LargerExecutors {
+  /** How many executors may be tried for one shortage. The first may be created before the profile grows. */
+  private static final int ATTEMPTS_PER_SHORTAGE = 2;
+  /** How long tasks wait while a quota refuses every large pod. A replaced executor may need that long to free its share. */
+  private static final long QUOTA_WAIT_MS = 120_000;
+
+  /** The unfinished tasks of a profile that have run out of memory. */
+  static final class Demand {
+    /** A size that suffices for all of them. */
+    MemorySize size = MemorySize.ANY;
+    int tasks;
+    int waiting;
+
+    void add(MemorySize needed, boolean isWaiting) {
+      size = size.max(needed);
+      tasks++;
+      waiting += isWaiting ? 1 : 0;
+    }
+  }
+
+  /** What the driver knows about the profile. */
+  static final class State {
+    /** The executors that are not leaving. */
+    List<Executor> executors = List.of();
+    Demand demand = new Demand();
+    /** The size of new executors. */
+    MemorySize newSize;
+    /** The number of executors that Spark has requested. */
+    int requested;
+    int tasksPerExecutor = 1;
+    /** Whether an executor that leaves moves its data to the others first. */
+    boolean canMoveData;
+    /** Whether a quota refuses the profile's pods. */
+    boolean isOverQuota;
+    long nowMs;
+  }
+
+  static final class Decision {
+    /** The least number of executors, whatever Spark requests. */
+    int floor;
+    final List<Executor> removed = new ArrayList<>();
+    /** Whether no executor is large enough for the demand, and none will be. */
+    boolean isHopeless;
+  }
+
+  /** 0 without dynamic allocation. */
+  private final int maxExecutors;
+  /** How many more executors may be replaced or added. The limit prevents a loop if a webhook resets the size of new pods. */
+  private int attempts;
+  private int floor;
+  /** Whether the previous decision had a demand. */
+  private boolean isProviding;
+  /** How many executors were added beyond a fixed number, and are to be removed again. */
+  private int surplus;
+  /** Since when tasks have waited while a quota has refused every large pod, or null. */
+  private Long refusedSinceMs;
+
+  LargerExecutors(int maxExecutors) {
+    this.maxExecutors = maxExecutors;
+  }
+
+  /** Records that this many tasks have run out of memory. */
+  void onShortage(int tasks) {
+    attempts += ATTEMPTS_PER_SHORTAGE * Math.max(1, tasks);
+  }
+
+  /** Records that an executor of the previous decision has not been removed after all. */
+  void onKept() {
+    if (isProviding) {
+      attempts++;
+    } else {
+      surplus++;
+    }
+  }
+
+  /** Returns whether {@link #next} has anything to do even without a demand. */
+  boolean isActive() {
+    return floor > 0 || surplus > 0;
+  }
+
+  /** Returns the next decision, and assumes that the caller executes it. */
+  Decision next(State state) {
+    Decision decision = new Decision();
+    isProviding = state.demand.tasks > 0;
+    if (isProviding) {
+      provide(state, decision);
+    } else {
+      attempts = 0;
+      removeSurplus(state, decision);
+    }
+    decision.isHopeless |= isRefusedForLong(state);
+    floor = decision.floor;
+    return decision;
+  }
+
+  /** Evenkeel gives up a size only for a quota on memory, but one on pods or CPUs refuses an additional executor too. */
+  private boolean isRefusedForLong(State state) {
+    if (state.demand.waiting == 0 || !state.isOverQuota
+        || state.executors.stream().anyMatch(executor -> executor.isObserved && executor.willSuit(state.demand.size))) {
+      refusedSinceMs = null;
+    } else if (refusedSinceMs == null) {
+      refusedSinceMs = state.nowMs;
+    }
+    return refusedSinceMs != null && state.nowMs - refusedSinceMs >= QUOTA_WAIT_MS;
+  }
+
+  private void provide(State state, Decision decision) {
+    MemorySize needed = state.demand.size;
+    List<Executor> small = state.executors.stream().filter(executor -> !executor.willSuit(needed)).collect(Collectors.toList());
+    int large = state.executors.size() - small.size();
+    if (!state.newSize.isAtLeast(needed)) {
+      decision.isHopeless = large == 0;
+      return;
+    }
+    boolean isDynamic = maxExecutors > 0;
+    int limit = isDynamic ? maxExecutors : Math.max(1, state.requested);
+    int wanted = Math.min(limit, (state.demand.tasks + state.tasksPerExecutor - 1) / state.tasksPerExecutor);
+    // The executors that don't exist yet will be large.
+    int total = Math.max(state.executors.size(), Math.max(state.requested, floor));
+    int missing = state.demand.waiting == 0 ? 0 : Math.max(0, wanted - (total - small.size()));
+    // Without small executors, no attempt has failed.
+    int allowed = small.isEmpty() ? missing : Math.min(missing, attempts);
+
+    // Dynamic allocation removes idle executors itself, so it only needs replacements at its maximum.
+    int added = isDynamic ? Math.min(allowed, Math.max(0, maxExecutors - total)) : 0;
+    // The replacement may never get a node, so the last executor stays if there is room for another beside it.
+    select(state, small, allowed - added, !isDynamic && total < 2 * limit, decision);
+    if (!isDynamic) {
+      added = Math.min(allowed - decision.removed.size(), Math.max(0, 2 * limit - total));
+      surplus += added;
+    }
+    attempts = Math.max(0, attempts - added - decision.removed.size());
+    int staying = small.size() - decision.removed.size();
+    // Once the large executors run, a small one that dynamic allocation removes must not be replaced.
+    long ready = state.executors.stream().filter(executor -> executor.isRegistered && executor.suits(needed)).count();
+    decision.floor = ready >= wanted ? wanted : Math.min(total + added, staying + wanted);
+    // A busy executor may still become removable.
+    decision.isHopeless = total + added == staying && (attempts == 0 || small.stream().noneMatch(executor -> executor.isBusy));
+  }
+
+  /** Removes the executors that were added beyond a fixed number, as far as that loses nothing. */
+  private void removeSurplus(State state, Decision decision) {
+    surplus = Math.max(0, Math.min(surplus, state.executors.size() - state.requested));
+    select(state, state.executors, surplus, false, decision);
+    surplus -= decision.removed.size();
+  }
+
+  /**
+   * Selects up to {@code count} of the candidates for removal: those that cost least first, then the smallest and newest.
+   * {@code hasRoom} says whether an executor can be added instead.
+   */
+  private static void select(State state, List<Executor> candidates, int count, boolean hasRoom, Decision decision) {
+    List<Executor> ordered = new ArrayList<>(candidates);
+    ordered.sort(Comparator.<Executor, Boolean>comparing(executor -> executor.isRegistered).thenComparing(executor -> executor.holdsData)
+        .thenComparing(executor -> executor.size.limit).thenComparing(executor -> -Integer.parseInt(executor.id)));
+    long peers = state.executors.stream().filter(executor -> executor.isRegistered).count();
+    for (Executor executor : ordered) {
+      boolean isLast = executor.isRegistered && peers <= 1;
+      // Data needs a peer to move to. The replacement may never get a node, so it does not count as one.
+      boolean isSafe = executor.holdsData ? state.canMoveData && peers > 1 : !(isLast && hasRoom);
+      // The blocks of a spared executor could move to the one that runs the retry.
+      isSafe &= !(executor.isSpared && hasRoom);
+      if (decision.removed.size() < count && !executor.isBusy && isSafe) {
+        decision.removed.add(executor);
+        peers -= executor.isRegistered ? 1 : 0;
+      }
+    }
+  }
+}

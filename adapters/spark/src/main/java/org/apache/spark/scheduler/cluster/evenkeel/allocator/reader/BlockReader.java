@@ -1,0 +1,211 @@
+package org.apache.spark.scheduler.cluster.evenkeel.allocator.reader;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.spark.MapOutputTrackerMaster;
+import org.apache.spark.SparkContext;
+import org.apache.spark.rdd.RDD;
+import org.apache.spark.scheduler.MapStatus;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.BlockScan;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.Holding;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
+import org.apache.spark.storage.BlockId;
+import org.apache.spark.storage.BlockStatus;
+import org.apache.spark.storage.RDDBlockId;
+import org.apache.spark.storage.StorageStatus;
+
+/**
+ * Finds the map outputs and the cached blocks on the executors. It blocks, and copies the status of
+ * every block, so only the thread of the {@link BlockScanner} calls {@link #scan}.
+ */
+public final class BlockReader {
+  private final SparkContext sc;
+  private final BlockSettings settings;
+  private final OutputSizes sizes =
+      new OutputSizes(this::outputIds, () -> tracker().shuffleStatuses().size());
+
+  /** Adds the limits that Spark doesn't know to the holdings. */
+  private final Consumer<Map<String, Holding.Builder>> limits;
+
+  /** The outputs that have been seen on each leaving executor. Spark updates them in place. */
+  private final Map<String, Set<MapStatus>> watched = new HashMap<>();
+
+  /** Only a migration depends on the sizes of the map outputs, so they can be left out. */
+  public BlockReader(
+      SparkContext sc, boolean needsSizes, Consumer<Map<String, Holding.Builder>> limits) {
+    this.sc = sc;
+    this.settings = new BlockSettings(sc.conf());
+    this.limits = limits;
+    if (needsSizes) {
+      sc.addSparkListener(sizes);
+    }
+  }
+
+  BlockScan scan(Set<String> leaving, long nowMs) {
+    Map<String, Holding.Builder> holdings = new HashMap<>();
+    addCachedBlocks(holdings, leaving);
+    watched.keySet().retainAll(leaving);
+    leaving.forEach(id -> watched.putIfAbsent(id, new HashSet<>()));
+    if (!sc.shuffleDriverComponents().supportsReliableStorage()) {
+      forEachShuffle((shuffle, outputs) -> addOutputs(shuffle, outputs, holdings));
+    }
+    limits.accept(holdings);
+    Map<String, Holding> built = new HashMap<>();
+    holdings.forEach(
+        (id, holding) -> {
+          holding.shuffleLimit = settings.shuffleLimit;
+          holding.isPinned |=
+              settings.requiresRegistration && holding.diskBytes + holding.cacheBytes > 0;
+          addMoves(id, holding);
+          built.put(id, holding.build());
+        });
+    return new BlockScan(nowMs, built, leaving);
+  }
+
+  private void addCachedBlocks(Map<String, Holding.Builder> holdings, Set<String> leaving) {
+    Map<Object, RDD<?>> rdds = Scala.toMap(sc.getPersistentRDDs());
+    // Spark moves any other block that it evicts to disk.
+    boolean dropsBlocks =
+        settings.migratesCache
+            && rdds.values().stream().anyMatch(rdd -> !rdd.getStorageLevel().useDisk());
+    Map<String, Set<BlockId>> onLeaving = new HashMap<>();
+    List<Set<BlockId>> onPeers = new ArrayList<>();
+    for (StorageStatus storage : sc.env().blockManager().master().getStorageStatus()) {
+      Holding.Builder holding = new Holding.Builder();
+      holding.cacheLimit =
+          storage.maxOnHeapMem().isDefined()
+              ? (Long) storage.maxOnHeapMem().get()
+              : storage.maxMem();
+      holding.evictionLimit = dropsBlocks ? storage.maxMem() : Holding.UNLIMITED;
+      Map<BlockId, BlockStatus> blocks = Scala.toMap(storage.rddBlocks());
+      blocks.forEach((block, status) -> addCached(block, status, rdds, holding));
+      String id = storage.blockManagerId().executorId();
+      holdings.put(id, holding);
+      if (leaving.contains(id)) {
+        onLeaving.put(id, blocks.keySet());
+      } else if (!storage.blockManagerId().isDriver()) {
+        onPeers.add(blocks.keySet());
+      }
+    }
+    // A block needs no migration if an executor that stays has a copy.
+    Set<BlockId> unique = new HashSet<>();
+    if (settings.migratesCache) {
+      onLeaving.values().forEach(unique::addAll);
+    }
+    if (!unique.isEmpty()) {
+      onPeers.forEach(blocks -> blocks.forEach(unique::remove));
+    }
+    onLeaving.forEach(
+        (id, blocks) ->
+            holdings.get(id).cachedBlocks = (int) blocks.stream().filter(unique::contains).count());
+  }
+
+  private void addCached(
+      BlockId block, BlockStatus status, Map<Object, RDD<?>> rdds, Holding.Builder holding) {
+    int id = ((RDDBlockId) block).rddId();
+    holding.rdds.add(id);
+    holding.cacheBytes += status.memSize();
+    holding.diskBytes += status.diskSize();
+    holding.largestBlock =
+        Math.max(holding.largestBlock, Math.max(status.memSize(), status.diskSize()));
+    RDD<?> rdd = rdds.get(id);
+    // A task that misses a block while it moves computes the block again, which a local checkpoint
+    // doesn't allow.
+    holding.hasCheckpoint |= rdd != null && rdd.isLocallyCheckpointed();
+    // The remaining executors may be too few for all copies.
+    boolean isReplicated = rdd != null && rdd.getStorageLevel().replication() > 1;
+    boolean mayBeUnserializable =
+        status.memSize() > 0
+            && status.storageLevel().deserialized()
+            && (rdd == null || !isAlwaysSerializable(rdd.elementClassTag().runtimeClass()));
+    holding.isPinned |=
+        !settings.migratesCache || holding.hasCheckpoint || isReplicated || mayBeUnserializable;
+  }
+
+  /** Spark caches any object in memory, and finds out only in a migration that it can't be sent. */
+  private static boolean isAlwaysSerializable(Class<?> type) {
+    return type.isArray()
+        ? isAlwaysSerializable(type.getComponentType())
+        : type.isPrimitive()
+            || type == String.class
+            || type.getName().equals("org.apache.spark.sql.columnar.CachedBatch");
+  }
+
+  private void addOutputs(Integer shuffle, MapStatus[] outputs, Map<String, Holding.Builder> all) {
+    long largest = 0;
+    List<Holding.Builder> unknown = new ArrayList<>();
+    for (MapStatus output : outputs) {
+      String executor = output == null ? null : output.location().executorId();
+      Holding.Builder holding = all.get(executor);
+      if (holding == null) {
+        continue;
+      }
+      holding.shuffles.add(shuffle);
+      holding.isPinned |= !settings.migratesOutputs || !settings.usesSortShuffle;
+      if (settings.migratesOutputs) {
+        holding.outputs++;
+        if (watched.containsKey(executor)) {
+          watched.get(executor).add(output);
+        }
+      }
+      Long bytes = settings.storesOutputsRemotely ? Long.valueOf(0) : sizes.of(output.mapId());
+      if (bytes == null) {
+        unknown.add(holding);
+      } else {
+        largest = Math.max(largest, bytes);
+        addOutput(holding, bytes);
+      }
+    }
+    // A rescue has to go ahead, so it assumes the largest known size in the shuffle.
+    for (Holding.Builder holding : unknown) {
+      holding.hasUnknownSize = true;
+      addOutput(holding, largest);
+    }
+  }
+
+  /** An empty output still has files that need a recipient. */
+  private static void addOutput(Holding.Builder holding, long bytes) {
+    holding.diskBytes += Math.max(1, bytes);
+    holding.largestBlock = Math.max(holding.largestBlock, bytes);
+  }
+
+  private void addMoves(String executor, Holding.Builder holding) {
+    if (watched.containsKey(executor)) {
+      holding.destinations = new HashSet<>();
+      for (MapStatus output : watched.get(executor)) {
+        String location = output.location().executorId();
+        if (!location.equals(executor)) {
+          holding.movedOutputs++;
+          holding.destinations.add(location);
+        }
+      }
+    }
+  }
+
+  /** Passes a copy of each shuffle's outputs, in which a missing output is null. */
+  private void forEachShuffle(BiConsumer<Integer, MapStatus[]> action) {
+    for (var shuffle : Scala.toList(tracker().shuffleStatuses())) {
+      action.accept((Integer) shuffle._1(), shuffle._2().withMapStatuses(MapStatus[]::clone));
+    }
+  }
+
+  private MapOutputTrackerMaster tracker() {
+    return (MapOutputTrackerMaster) sc.env().mapOutputTracker();
+  }
+
+  private Set<Long> outputIds() {
+    Set<Long> ids = new HashSet<>();
+    forEachShuffle(
+        (shuffle, outputs) ->
+            Stream.of(outputs).filter(Objects::nonNull).forEach(it -> ids.add(it.mapId())));
+    return ids;
+  }
+}

@@ -1,0 +1,68 @@
+package org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein;
+
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.CreationLimits;
+
+/**
+ * Limits how much scale-in delays an application. Each time that the application needs removed
+ * executors again, it waits for one startup. These waits may take a tenth of its running time.
+ */
+final class DelayBudget {
+  /** The running time that allows one wait, in startup times. */
+  private static final int STARTUPS_PER_WAIT = 10;
+
+  private final long startedAtMs;
+  private final CreationLimits limits;
+  private int waits;
+
+  /** Whether an executor has been removed since the last one was added. */
+  private boolean hasRemoved;
+
+  /** The removed executors that have not been replaced. */
+  private int absent;
+
+  private long lastWaitEndedAtMs;
+
+  DelayBudget(long nowMs, CreationLimits limits) {
+    this.limits = limits;
+    this.startedAtMs = nowMs;
+  }
+
+  void onRemoved() {
+    hasRemoved = true;
+    absent++;
+  }
+
+  /** Replacements count as one wait if they were requested before the first of them registered. */
+  void onAdded(long nowMs, long startupMs) {
+    if (absent == 0) {
+      return;
+    }
+    if (hasRemoved || nowMs - startupMs >= lastWaitEndedAtMs) {
+      waits++;
+      lastWaitEndedAtMs = nowMs;
+    }
+    absent--;
+    hasRemoved = false;
+  }
+
+  /**
+   * Returns how many more executors may leave, so that all can return in the time that is left. If
+   * nothing suggests more work, the first wait is always allowed, because the tail of an
+   * application's last job delays nothing.
+   */
+  long allowedRemovals(long nowMs, long startupMs, boolean expectsWork) {
+    long leftMs = (nowMs - startedAtMs) / STARTUPS_PER_WAIT - waits * startupMs;
+    if (waits == 0 && !expectsWork) {
+      leftMs = Math.max(leftMs, startupMs);
+    }
+    return Math.max(0, limits.startsWithin(leftMs, startupMs) - absent);
+  }
+
+  /**
+   * Returns whether cached blocks may move. They never move back, so later tasks that read them
+   * stay slower even after new executors have started.
+   */
+  static boolean allowsMovingCache(long idleMs, long startupMs) {
+    return idleMs >= STARTUPS_PER_WAIT * startupMs;
+  }
+}

@@ -1,0 +1,31 @@
+package org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein;
+
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.Options;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.ProfileView;
+
+/**
+ * Derives the idle timeout from the startup time. An idle executor costs as much per second as a
+ * starting one, so it is not worth keeping for longer than a start takes. If starts are slow, a
+ * fraction of that time is enough, because most pauses of a job are short.
+ */
+public final class IdleTimeout {
+  private static final long MIN_MS = 5000;
+  private static final long COMMON_PAUSE_MS = 15_000;
+
+  /** A longer start points to an outage instead of the next start's duration. */
+  private static final long MAX_MS = 600_000;
+
+  private IdleTimeout() {}
+
+  public static long forStartup(long startupMs) {
+    long timeoutMs = Math.max(startupMs / 4, Math.min(startupMs, COMMON_PAUSE_MS));
+    return Math.min(MAX_MS, Math.max(MIN_MS, timeoutMs));
+  }
+
+  /** The application's own timeout takes precedence. */
+  static long of(ProfileView profile, Options options) {
+    return options.hasOwnIdleTimeout || profile.medianStartupMs == null
+        ? options.sparkIdleTimeoutMs
+        : forStartup(profile.medianStartupMs);
+  }
+}

@@ -1,0 +1,130 @@
+package org.apache.spark.scheduler.cluster.evenkeel.allocator.view;
+
+import java.util.HashSet;
+import java.util.Set;
+
+/** The data and the limits of one executor in a {@link BlockScan}, in bytes. */
+public final class Holding {
+  public static final long UNLIMITED = Long.MAX_VALUE;
+  public static final Holding EMPTY = new Builder().build();
+
+  public final int profile;
+
+  /** Map outputs and cached blocks in the local directories. */
+  public final long diskBytes;
+
+  /**
+   * Whether {@link #diskBytes} is only an estimate, because the size of a map output is unknown.
+   */
+  public final boolean hasUnknownSize;
+
+  public final long diskLimit;
+
+  /** The amount of shuffle data from which the executor rejects further map outputs. */
+  public final long shuffleLimit;
+
+  /** Executors with the same id may share a file system. It is null without an agent. */
+  public final String diskId;
+
+  /** How much more that file system can take. */
+  public final long diskRoom;
+
+  public final long cacheBytes;
+
+  /** The storage memory on the heap. */
+  public final long cacheLimit;
+
+  /** The storage memory from which the executor drops blocks for good. */
+  public final long evictionLimit;
+
+  /** How much more heap fits into the container beside its other processes. */
+  public final long heapRoom;
+
+  /** The largest block, which one peer has to take whole. */
+  public final long largestBlock;
+
+  /** The shuffles of which the executor has a map output. */
+  public final Set<Integer> shuffles;
+
+  /** The RDDs of which it has a block, in memory or on disk. */
+  public final Set<Integer> rdds;
+
+  /** Whether it has a block of a local checkpoint, which Spark cannot compute again. */
+  public final boolean hasCheckpoint;
+
+  /** Whether it has a block that must not move, or that can't. */
+  public final boolean isPinned;
+
+  /** The number of map outputs that it has to migrate before it leaves. */
+  public final int outputs;
+
+  /**
+   * The number of cached blocks that it has to migrate. This and the next two are set only for a
+   * leaving executor.
+   */
+  public final int cachedBlocks;
+
+  public final int movedOutputs;
+
+  /** The executors that have the map outputs that have moved. */
+  public final Set<String> destinations;
+
+  /** Has the same fields. */
+  public static final class Builder {
+    public int profile;
+    public long diskBytes;
+    public boolean hasUnknownSize;
+    public long diskLimit = UNLIMITED;
+    public long shuffleLimit = UNLIMITED;
+    public String diskId;
+    public long diskRoom = UNLIMITED;
+    public long cacheBytes;
+    public long cacheLimit = UNLIMITED;
+    public long evictionLimit = UNLIMITED;
+    public long heapRoom = UNLIMITED;
+    public long largestBlock;
+    public Set<Integer> shuffles = new HashSet<>();
+    public Set<Integer> rdds = new HashSet<>();
+    public boolean hasCheckpoint;
+    public boolean isPinned;
+    public int outputs;
+    public int cachedBlocks;
+    public int movedOutputs;
+    public Set<String> destinations = Set.of();
+
+    public Holding build() {
+      return new Holding(this);
+    }
+  }
+
+  private Holding(Builder builder) {
+    profile = builder.profile;
+    diskBytes = builder.diskBytes;
+    hasUnknownSize = builder.hasUnknownSize;
+    diskLimit = builder.diskLimit;
+    shuffleLimit = builder.shuffleLimit;
+    diskId = builder.diskId;
+    diskRoom = builder.diskRoom;
+    cacheBytes = builder.cacheBytes;
+    cacheLimit = builder.cacheLimit;
+    evictionLimit = builder.evictionLimit;
+    heapRoom = builder.heapRoom;
+    largestBlock = builder.largestBlock;
+    shuffles = Set.copyOf(builder.shuffles);
+    rdds = Set.copyOf(builder.rdds);
+    hasCheckpoint = builder.hasCheckpoint;
+    isPinned = builder.isPinned;
+    outputs = builder.outputs;
+    cachedBlocks = builder.cachedBlocks;
+    movedOutputs = builder.movedOutputs;
+    destinations = Set.copyOf(builder.destinations);
+  }
+
+  public long bytes() {
+    return diskBytes + cacheBytes;
+  }
+
+  public DataIds data() {
+    return new DataIds(shuffles, rdds);
+  }
+}
