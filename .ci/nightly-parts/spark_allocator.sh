@@ -6,6 +6,8 @@ source .ci/lib/spark-allocator.sh
 all_tests() { simulated_tests "$1" && node_tests "$1"; }
 
 prepare_allocator_tests
+first=$((RANDOM * 5000))
+step planners mvn -q -B -f adapters/spark test -Dtest=SimulationTest "-Dseeds=$first..$((first + 5000))"
 for version in 3.5.10 4.0.5; do
   step "$version" with_spark "$version" all_tests "$version"
 done
