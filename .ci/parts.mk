@@ -12,20 +12,20 @@ operator := suite/operator suite/operator.differential suite/manifests
 kubernetes := $(addprefix suite/,rules_on_kube end_to_end conformance_kube fidelity deployment kube_server control_plane authority tools)
 rust := tests $(operator) $(kubernetes) suite/dependencies
 longest := suite/operator python suite/rules_on_kube spark/allocator.test_memory suite/conformance_kube
-# These compare random sequences with Spark's allocator, a Deployment and the API server. They run with their area, and in .ci/run.
+# These compare random sequences with Spark's allocator, a Deployment and the API server. They run with their area, and each night.
 comparisons := spark/allocator.test_differential suite/operator.differential suite/fidelity
 change := $(filter-out $(comparisons),binaries control_plane spark_assets $(compilation) $(longest) $(rust) $(spark) lint)
 
-# What .ci/run adds: the real node, the comparisons, a test of the Spark masters, and the README's demo.
+# What .ci/run adds: the real node, a test of the Spark masters, and the README's demo.
 spark_on_node := spark_on_node/allocator.test_cluster_mode.Short spark_on_node/allocator.test_scale_in.Short spark_rollback \
   spark_on_node/allocator.test_memory_on_node.OversizedTask.test_python_job_survives_a_killed_worker
 master := spark/master.test_spark.Short.test_an_unchanged_program_survives_the_loss_of_an_executor_and_of_evenkeel
-run := binaries $(assets) $(compilation) suite/node $(spark_on_node) $(comparisons) $(change) $(master) demo
+run := binaries $(assets) $(compilation) suite/node $(spark_on_node) $(change) $(master) demo
 
 # Selections from `tests`, which compile only what they need.
 areas := area/core area/library area/cli area/docs
 # These parts run only by name. .ci/nightly runs them.
-on_request := browser dask_pods openapi rustdoc suite/chaos
+on_request := $(comparisons) browser dask_pods openapi rustdoc suite/chaos
 
 groups := change run assets spark operator kubernetes node core library cli docs
 parts := $(sort $(run) $(areas) $(on_request) python_exit)
@@ -44,7 +44,7 @@ build browser demo python: binaries
 python_exit: python
 $(operator) $(kubernetes) suite/chaos: binaries control_plane
 suite/node dask_pods: binaries control_plane runtime
-$(filter spark/%,$(run)): binaries control_plane spark_assets
+$(filter spark/%,$(parts)): binaries control_plane spark_assets
 spark_unit: spark_assets
 $(spark_on_node): binaries $(assets)
 
@@ -53,8 +53,8 @@ ifneq ($(tier),)
 # A test that waits for Cargo's lock would occupy a job, and use up its time limit.
 clippy: build
 $(rust) suite/node demo: clippy
-# The suites mostly wait, so these busy parts run beside them instead of beside the compiler.
-python spark/allocator.test_differential: clippy
+# The suites mostly wait, so this busy part runs beside them instead of beside the compiler.
+python: clippy
 # These parts measure response times or count requests, which fails on an overloaded machine. They run after the others.
 sensitive := tests suite/end_to_end
 # They leave some CPU time for this part, which waits most of the time.
