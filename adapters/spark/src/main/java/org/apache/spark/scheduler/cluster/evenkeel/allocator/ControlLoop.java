@@ -89,12 +89,14 @@ final class ControlLoop {
     AppView view = context.read();
     tickedAtMs = view.nowMs;
     executors = view.executors.size();
-    boolean hasRemoved = memory != null && memory.tick(view);
+    if (memory != null && memory.tick(view)) {
+      view = context.read(); // The other planners must not count on the executors that it removed.
+    }
     if (departures != null) {
       departures.tick(view);
     }
     if (scaleIn != null) {
-      scaleIn.tick(view, !hasRemoved);
+      scaleIn.tick(view);
     }
   }
 }

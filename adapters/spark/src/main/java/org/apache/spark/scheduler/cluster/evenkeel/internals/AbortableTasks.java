@@ -77,7 +77,7 @@ public final class AbortableTasks {
 
   /** Returns the failure to report for a task that has been aborted, or else null. Requires the scheduler lock. */
   public TaskFailedReason reasonFor(TaskInfo task) {
-    return aborted.get(task);
+    return aborted.isEmpty() ? null : aborted.get(task);
   }
 
   private void fail(TaskInfo task, TaskSetManager set) {

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.apache.spark.MapOutputTrackerMaster;
 import org.apache.spark.SparkContext;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerBlockUpdated;
@@ -78,12 +79,18 @@ public final class IdleTracking extends SparkListener {
 
   private void applyUpdates() {
     for (BlockUpdatedInfo update = updates.poll(); update != null; update = updates.poll()) {
-      // An RDD that has been unpersisted in the meantime would keep the executor for ever.
-      var block = update.blockId().asRDDId();
-      if (block.isEmpty() || sc.persistentRdds().contains(block.get().rddId())) {
+      // Data that has been cleaned up in the meantime would keep the executor for ever.
+      if (exists(update.blockId())) {
         monitor().onBlockUpdated(new SparkListenerBlockUpdated(update));
       }
     }
+  }
+
+  private boolean exists(BlockId block) {
+    return block instanceof RDDBlockId
+        ? sc.persistentRdds().contains(((RDDBlockId) block).rddId())
+        : ((MapOutputTrackerMaster) sc.env().mapOutputTracker())
+            .containsShuffle(((ShuffleDataBlockId) block).shuffleId());
   }
 
   private ExecutorMonitor monitor() {

@@ -3,10 +3,7 @@ package org.apache.spark.scheduler.cluster.evenkeel.internals;
 import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Map.Entry;
 import java.util.stream.Stream;
 import org.apache.spark.MapOutputTrackerMaster;
 import org.apache.spark.ShuffleStatus;
@@ -38,12 +35,15 @@ public final class LocationBroadcasts extends BroadcastManager {
   /** Above this total, the oldest broadcasts are destroyed early. The newest one always stays. */
   static final long MAX_RETAINED_BYTES = 64_000_000;
 
+  /** So does any that an executor may have asked for just before it was replaced. */
+  private static final long MIN_AGE_MS = 3000;
+
   private final BroadcastManager spark;
   private final Timer timer;
   final boolean collectsMoves;
 
-  /** The size of each broadcast that Spark has destroyed, oldest first. It is its own lock. */
-  private final Map<Broadcast<?>, Long> retained = new LinkedHashMap<>();
+  /** The broadcasts that Spark has destroyed, oldest first. The list is its own lock. */
+  private final List<Delayed<?>> retained = new ArrayList<>();
 
   /** A class of its own, so that {@link #install} can catch the error of a missing field. */
   private static final class Tracker {
@@ -95,40 +95,48 @@ public final class LocationBroadcasts extends BroadcastManager {
 
   /** Call this after a rollback: the old locations may name outputs that no task must read. */
   void destroyRetained() {
-    List<Broadcast<?>> all;
+    List<Delayed<?>> all;
     synchronized (retained) {
-      all = List.copyOf(retained.keySet());
+      all = List.copyOf(retained);
     }
     all.forEach(this::destroy);
   }
 
-  private void retain(Broadcast<?> broadcast, long bytes) {
-    List<Broadcast<?>> excess = new ArrayList<>();
+  private void retain(Delayed<?> replaced) {
     synchronized (retained) {
-      long total = bytes + retained.values().stream().mapToLong(size -> size).sum();
-      for (Entry<Broadcast<?>, Long> older : retained.entrySet()) {
-        if (total > MAX_RETAINED_BYTES) {
-          total -= older.getValue();
-          excess.add(older.getKey());
+      replaced.replacedAtMs = Timer.nowMs();
+      retained.add(replaced);
+    }
+    trim(Timer.nowMs());
+    timer.after(Duration.ofMillis(MIN_AGE_MS), () -> trim(Timer.nowMs()));
+    timer.after(DELAY, () -> destroy(replaced));
+  }
+
+  void trim(long nowMs) {
+    List<Delayed<?>> excess = new ArrayList<>();
+    synchronized (retained) {
+      long total = retained.stream().mapToLong(older -> older.bytes).sum();
+      for (Delayed<?> older : retained.subList(0, Math.max(0, retained.size() - 1))) {
+        if (total > MAX_RETAINED_BYTES && nowMs - older.replacedAtMs >= MIN_AGE_MS) {
+          total -= older.bytes;
+          excess.add(older);
         }
       }
-      retained.put(broadcast, bytes);
     }
     excess.forEach(this::destroy);
-    timer.after(DELAY, () -> destroy(broadcast));
   }
 
   /** Logs an error, as Spark does. It must not reach the scheduler, which would stop. */
-  private void destroy(Broadcast<?> broadcast) {
+  private void destroy(Delayed<?> replaced) {
     synchronized (retained) {
-      if (retained.remove(broadcast) == null) {
+      if (!retained.remove(replaced)) {
         return;
       }
     }
     try {
-      broadcast.destroy();
+      replaced.broadcast.destroy();
     } catch (Exception e) {
-      LOG.warn("Failed to destroy {}", broadcast, e);
+      LOG.warn("Failed to destroy {}", replaced.broadcast, e);
     }
   }
 
@@ -137,6 +145,7 @@ public final class LocationBroadcasts extends BroadcastManager {
 
     private final Broadcast<T> broadcast;
     private final long bytes;
+    private long replacedAtMs;
 
     Delayed(Broadcast<T> broadcast, ClassTag<T> type, long bytes) {
       super(broadcast.id(), type);
@@ -156,7 +165,7 @@ public final class LocationBroadcasts extends BroadcastManager {
 
     @Override
     public void doDestroy(boolean isBlocking) {
-      retain(broadcast, bytes);
+      retain(this);
     }
 
     /** Executors receive Spark's own object. */

@@ -113,12 +113,14 @@ final class RollbackGuardTest {
   }
 
   @Test
-  void onlyTheNewestLocationsAreRetainedAboveTheLimit() {
+  void aboveTheLimitTheOldestLocationsAreDestroyedOnceNoTaskHasJustAskedForThem() {
     byte[][] locations = {new byte[(int) (LocationBroadcasts.MAX_RETAINED_BYTES / 5)]};
-    for (int count = 1; count <= 5; count++) {
+    for (int count = 0; count < 5; count++) {
       broadcasts.newBroadcast(locations, true, false, ClassTag$.MODULE$.AnyRef()).destroy();
-      assertEquals(Math.max(0, count - 2), destroyedBroadcasts);
     }
+    assertEquals(0, destroyedBroadcasts);
+    broadcasts.trim(Timer.nowMs() + 10_000);
+    assertEquals(3, destroyedBroadcasts);
   }
 
   @Test

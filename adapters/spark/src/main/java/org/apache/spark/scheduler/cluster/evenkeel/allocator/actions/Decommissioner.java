@@ -181,9 +181,9 @@ public final class Decommissioner implements TaskResults.Handler {
         (id, reason) ->
             context.backend.decommissionExecutor(
                 id, new ExecutorDecommissionInfo(reason, Option.empty()), false, true));
-    mark(plan.marked);
-    choosePeers(plan);
-    abort(plan);
+    attempt(() -> mark(plan.marked));
+    attempt(() -> choosePeers(plan));
+    attempt(() -> abort(plan));
     for (String id : plan.migrating) {
       // Blocks that have moved stay available to running tasks, even if the executor is killed
       // before the last one has.
@@ -203,6 +203,16 @@ public final class Decommissioner implements TaskResults.Handler {
     plan.unrerouted.forEach(context.agents::onAwaited);
   }
 
+  /** A request may time out. The planner does not repeat the steps that follow it. */
+  private static void attempt(Runnable step) {
+    try {
+      step.run();
+    } catch (
+        Exception e) { // Spark's Scala methods throw checked exceptions without declaring them.
+      LOG.warn("A background task failed", e);
+    }
+  }
+
   private void mark(List<String> executors) {
     if (!executors.isEmpty()) {
       SparkContext sc = scheduler.sc();
@@ -217,9 +227,7 @@ public final class Decommissioner implements TaskResults.Handler {
 
   private void choosePeers(DeparturePlan plan) {
     Set<String> added = new HashSet<>(plan.excluded);
-    // Spark itself excludes an executor when it decommissions it, but a disrupted one may not have
-    // registered yet, or may wait for its hook.
-    plan.disrupted.stream().filter(id -> !plan.unscheduled.containsKey(id)).forEach(added::add);
+    added.addAll(plan.disrupted);
     peers.exclude(added);
     excluded.addAll(plan.excluded);
     peers.readmit(plan.readmitted);

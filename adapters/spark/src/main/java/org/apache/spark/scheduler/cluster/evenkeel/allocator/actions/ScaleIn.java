@@ -1,9 +1,11 @@
 package org.apache.spark.scheduler.cluster.evenkeel.allocator.actions;
 
-import java.util.HashSet;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.apache.spark.SparkContext;
 import org.apache.spark.scheduler.ExecutorDecommissionInfo;
@@ -11,6 +13,7 @@ import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerExecutorAdded;
 import org.apache.spark.scheduler.SparkListenerExecutorRemoved;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.report.Activity;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein.FinalCheck;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein.ScaleInPlan;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein.ScaleInPlanner;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein.Vacancies;
@@ -96,8 +99,7 @@ public final class ScaleIn extends SparkListener {
     }
   }
 
-  /** {@code mayRemove} is false if another planner has removed executors since the view. */
-  public void tick(AppView view, boolean mayRemove) {
+  public void tick(AppView view) {
     liveData = view.liveData;
     ScaleInPlan plan = planner.plan(view);
     if (!plan.floors.isEmpty()) {
@@ -114,31 +116,30 @@ public final class ScaleIn extends SparkListener {
     plan.retained.forEach((id, data) -> idleTracking.retain(id, data.shuffles, data.rdds));
     activity.setAwaited(plan.awaited);
     hasVacancies = plan.hasVacancies;
+    List<Vacancies.Vacancy> removed = new ArrayList<>();
     for (Vacancies.Vacancy vacancy : plan.removed) {
-      if (mayRemove
-          && KillTimeout.without(
-              context.scheduler, () -> removeIfStillIdle(view, vacancy.executor))) {
+      BooleanSupplier removal = () -> removeIfStillIdle(view, vacancy.executor, removed.size());
+      if (KillTimeout.without(context.scheduler, removal)) {
+        removed.add(vacancy);
         onRemoved(vacancy);
       }
     }
   }
 
-  /**
-   * Checks the decision again, because the removal can't be taken back. The scheduler lock keeps a
-   * task from starting in between.
-   */
-  private boolean removeIfStillIdle(AppView view, String id) {
-    int profile = view.executors.get(id).profile;
-    Set<String> stages = new HashSet<>();
-    RunningTasks.taskSets(context.scheduler).forEach(tasks -> stages.add(tasks.name()));
-    boolean isUnchanged =
-        !context.tasks.hasWorked(id)
-            && context.manager.groups.get(profile).target <= view.profiles.get(profile).target
-            && context.disruptions.size() == view.disruptions.size()
-            && context.backend.totalRegisteredExecutors().get() >= view.executors.size()
-            && stages.equals(view.stages.stream().map(it -> it.name).collect(Collectors.toSet()));
+  /** Requires the scheduler lock, which keeps a task from starting after the check. */
+  private boolean removeIfStillIdle(AppView view, String id, int removed) {
+    var backend = context.backend;
+    FinalCheck check = new FinalCheck();
+    check.hasWorked = context.tasks.hasWorked(id);
+    check.target = context.manager.groups.get(view.executors.get(id).profile).target;
+    synchronized (backend) {
+      int leaving = backend.executorsPendingDecommission().size();
+      check.executors = backend.totalRegisteredExecutors().get() - leaving + removed;
+    }
+    check.disruptions = context.disruptions.size();
+    RunningTasks.taskSets(context.scheduler).forEach(tasks -> check.stages.add(tasks.name()));
     var reason = new ExecutorDecommissionInfo("Evenkeel: the executor was idle", Option.empty());
-    return isUnchanged && context.backend.decommissionExecutor(id, reason, false, true);
+    return check.allows(view, id) && backend.decommissionExecutor(id, reason, false, true);
   }
 
   private void onRemoved(Vacancies.Vacancy vacancy) {

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
@@ -190,8 +191,10 @@ final class TaskPlacement {
   }
 
   private boolean isExcluded(TaskSetManager tasks, Entry entry) {
-    return planner.sizes.suitable(entry.need.profile, entry.need.size).stream()
-        .allMatch(id -> Exclusions.isExcluded(scheduler, tasks, entry.index, id));
+    Set<String> suitable = planner.sizes.suitable(entry.need.profile, entry.need.size);
+    return !suitable.isEmpty()
+        && suitable.stream()
+            .allMatch(id -> Exclusions.isExcluded(scheduler, tasks, entry.index, id));
   }
 
   /** Also releases the tasks that have given up. Returns whether any task was withheld. */

@@ -89,6 +89,7 @@ final class Departure {
   /** How long a broadcast's task may continue. If it outlasted the notice, its next attempt could miss the broadcast's timeout. */
   private static final long BROADCAST_WAIT_MS = 10_000;
   private static final long POD_CHECK_INTERVAL_MS = 5000;
+  private static final long ENDING_MS = 3000;
 
   private long startedAtMs;
   private long gracePeriodMs;
@@ -146,6 +147,11 @@ final class Departure {
   /** Returns whether tasks that start now can no longer read from the executor. */
   boolean isRedirected() {
     return isRedirected;
+  }
+
+  /** Returns whether the cluster is about to kill the executor. */
+  boolean isEnding(long nowMs) {
+    return kind == Kind.DISRUPTION && nowMs - startedAtMs >= gracePeriodMs - ENDING_MS;
   }
 
   boolean isOptional() {

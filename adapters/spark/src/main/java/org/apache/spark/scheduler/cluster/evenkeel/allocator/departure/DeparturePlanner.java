@@ -211,6 +211,10 @@ public final class DeparturePlanner {
     }
 
     private void publish(List<Leaving> active) {
+      // An executor that is about to be killed won't serve the outputs that have left it.
+      plan.publishesMoves =
+          active.stream()
+              .anyMatch(it -> it.departure.isMigrating() && it.departure.isEnding(view.nowMs));
       if (view.nowMs - publishedAtMs < view.intervalMs()) {
         return;
       }
@@ -229,11 +233,8 @@ public final class DeparturePlanner {
       if (executor.departure.needsPeer(executor.state)) {
         plan.floors.merge(current.profile, 1, Integer::sum);
       }
-      if (options.hooksSignal && !executor.isMarked) {
-        executor.isMarked = view.blocks.holdings.containsKey(executor.id);
-        if (executor.isMarked) {
-          plan.marked.add(executor.id);
-        }
+      if (options.hooksSignal && !current.isMarked) {
+        plan.marked.add(executor.id);
         return;
       }
       if (current.maySignal) {

@@ -35,7 +35,6 @@ final class Leaving {
   private Map<Long, Integer> writers = new HashMap<>();
   private Long wroteAtMs;
 
-  boolean isMarked;
   boolean isStalled;
   boolean isStopped;
 

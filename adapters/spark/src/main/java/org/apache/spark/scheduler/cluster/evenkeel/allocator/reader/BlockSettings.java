@@ -3,6 +3,7 @@ package org.apache.spark.scheduler.cluster.evenkeel.allocator.reader;
 import org.apache.spark.SparkConf;
 import org.apache.spark.scheduler.cluster.evenkeel.agent.AgentSetup;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.Holding;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
 
 /** Reads from Spark's settings which kinds of blocks can move. */
 public final class BlockSettings {
@@ -26,9 +27,12 @@ public final class BlockSettings {
     migratesCache = migrates(conf, "rddBlocks");
     usesSortShuffle = AgentSetup.usesSortShuffle(conf);
     requiresRegistration = requiresRegistration(conf);
+    // Spark ignores an invalid limit unless it migrates blocks.
     shuffleLimit =
-        conf.getSizeAsBytes(
-            "spark.storage.decommission.shuffleBlocks.maxDiskSize", Holding.UNLIMITED);
+        !new Policies(conf).decommissions
+            ? Holding.UNLIMITED
+            : conf.getSizeAsBytes(
+                "spark.storage.decommission.shuffleBlocks.maxDiskSize", Holding.UNLIMITED);
   }
 
   private static boolean migrates(SparkConf conf, String kind) {

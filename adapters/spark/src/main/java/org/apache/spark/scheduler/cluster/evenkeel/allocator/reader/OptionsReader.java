@@ -22,7 +22,9 @@ public final class OptionsReader {
     options.sparkKeepsTasks = policies.decommissionsOnSignal;
     options.migratesAll = policies.decommissions && new BlockSettings(conf).migratesAll();
     options.hasFallbackStorage = conf.contains("spark.storage.decommission.fallbackStorage.path");
-    options.maxReceivers = conf.getInt("spark.storage.decommission.shuffleBlocks.maxThreads", 8);
+    if (policies.decommissions) {
+      options.maxReceivers = conf.getInt("spark.storage.decommission.shuffleBlocks.maxThreads", 8);
+    }
     options.excludesOnFailure = excludesOnFailure(conf);
     options.speculates = conf.getBoolean("spark.speculation", false);
     options.creationLimits = creationLimits(conf);

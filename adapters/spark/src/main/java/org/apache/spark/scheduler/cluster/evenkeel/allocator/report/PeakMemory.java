@@ -64,10 +64,18 @@ public final class PeakMemory extends SparkListener {
   private synchronized void record(String executor, ExecutorMetrics metrics) {
     Integer profile = profiles.get(executor);
     if (profile != null && metrics != null && metrics.isSet()) {
-      jvmPeaks.merge(profile, JVM.stream().mapToLong(metrics::getMetricValue).sum(), Math::max);
-      processPeaks.merge(
-          profile, PROCESSES.stream().mapToLong(metrics::getMetricValue).sum(), Math::max);
+      jvmPeaks.merge(profile, sum(JVM, metrics), Math::max);
+      processPeaks.merge(profile, sum(PROCESSES, metrics), Math::max);
     }
+  }
+
+  /** Runs for every task and heartbeat, where a stream would cost more than the lookups. */
+  private static long sum(List<String> names, ExecutorMetrics metrics) {
+    long sum = 0;
+    for (String name : names) {
+      sum += metrics.getMetricValue(name);
+    }
+    return sum;
   }
 
   /** Returns the lines for the {@link Summary}. */

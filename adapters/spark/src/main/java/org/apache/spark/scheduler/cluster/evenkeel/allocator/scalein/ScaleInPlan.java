@@ -9,10 +9,7 @@ import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.Plan;
 
 /** The actions of the {@link ScaleInPlanner} for one tick. */
 public final class ScaleInPlan extends Plan {
-  /**
-   * The idle executors to decommission. The caller skips one if it has got a task since the view
-   * was read, or if anything else has changed that the decision depends on.
-   */
+  /** The idle executors to decommission, if they pass a {@link FinalCheck}. */
   public final List<Vacancies.Vacancy> removed = new ArrayList<>();
 
   /** The replacements that dynamic allocation has to keep for as long as this data exists. */

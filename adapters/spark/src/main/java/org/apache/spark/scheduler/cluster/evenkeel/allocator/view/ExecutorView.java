@@ -52,7 +52,10 @@ public final class ExecutorView {
   /** Whether one of them is a DStream's receiver, which drops the records that it cannot store. */
   public final boolean isReceiving;
 
-  /** Whether the executor's preStop hook may still send Spark's signal. */
+  /** Whether the executor's preStop hook is being told that the driver has taken over. */
+  public final boolean isMarked;
+
+  /** Whether that hook may still send Spark's signal. */
   public final boolean maySignal;
 
   /** The first task that looked up the executor's map outputs after its latest redirect. */
@@ -87,6 +90,7 @@ public final class ExecutorView {
     public boolean isBroadcasting;
     public boolean forbidsRetry;
     public boolean isReceiving;
+    public boolean isMarked;
     public boolean maySignal;
     public long firstRedirectedTask = Long.MAX_VALUE;
     public long announcedMove = Long.MAX_VALUE;
@@ -115,6 +119,7 @@ public final class ExecutorView {
     isBroadcasting = builder.isBroadcasting;
     forbidsRetry = builder.forbidsRetry;
     isReceiving = builder.isReceiving;
+    isMarked = builder.isMarked;
     maySignal = builder.maySignal;
     firstRedirectedTask = builder.firstRedirectedTask;
     announcedMove = builder.announcedMove;

@@ -16,8 +16,10 @@ import org.apache.spark.scheduler.cluster.evenkeel.allocator.memory.MemoryPlan;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.memory.MemoryPlanner;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.memory.ProfileSizes;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.memory.Shortage;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein.FinalCheck;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein.ScaleInPlan;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein.ScaleInPlanner;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein.Vacancies;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.AppView;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.BlockScan;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.DataIds;
@@ -49,6 +51,7 @@ final class ModelDriver {
   private BlockScan scan = BlockScan.NONE;
   private BlockScan runningScan;
   private PodList pods = PodList.NONE;
+  private Runnable removeIdle = () -> {};
   long announcedMove;
 
   ModelDriver(Simulation world) {
@@ -80,6 +83,8 @@ final class ModelDriver {
   }
 
   void step() {
+    removeIdle.run();
+    removeIdle = () -> {};
     if (runningScan != null && world.nowMs >= runningScan.startedAtMs + scenario.scanMs) {
       scan = runningScan;
       runningScan = null;
@@ -87,16 +92,16 @@ final class ModelDriver {
     if (world.nowMs % TICK_MS != 0) {
       return;
     }
-    AppView view = read();
-    MemoryPlan grown = memory.plan(view);
-    execute(view, grown);
+    AppView first = read();
+    MemoryPlan grown = memory.plan(first);
+    execute(first, grown);
+    AppView view = grown.removesExecutors() ? read() : first;
     execute(view, departures.plan(view));
     if (scenario.isDynamic) {
       ScaleInPlan plan = scaleIn.plan(view);
       begin(view, plan);
-      if (!grown.removesExecutors()) {
-        plan.removed.forEach(vacancy -> removeIdle(view, world.executors.get(vacancy.executor)));
-      }
+      // The model moves on by one step before the removals are executed.
+      removeIdle = () -> removeIdle(view, plan.removed);
     }
   }
 
@@ -217,12 +222,30 @@ final class ModelDriver {
     plan.stopped.stream().map(find).forEach(world::stop);
   }
 
-  private void removeIdle(AppView view, ModelExecutor executor) {
-    if (!scenario.chance(0.1)) {
-      world.checks.onIdleRemoval(executor, view.profiles.get(0).target);
-      world.log("Removing executor " + executor.id + ", because it is idle");
-      executor.removal = ExecutorView.Removal.IDLE;
-      executor.isDecommissioned = true;
+  private void removeIdle(AppView view, List<Vacancies.Vacancy> vacancies) {
+    long active = world.executors.values().stream().filter(ModelExecutor::isActive).count();
+    for (Vacancies.Vacancy vacancy : vacancies) {
+      ModelExecutor executor = world.executors.get(vacancy.executor);
+      if (executor == null || !executor.isActive()) {
+        continue;
+      }
+      FinalCheck check = new FinalCheck();
+      check.hasWorked = !executor.running.isEmpty() || executor.workedAtMs > view.nowMs;
+      check.target = Math.max(world.requested(), floor());
+      check.executors = (int) active;
+      check.disruptions =
+          (int) world.executors.values().stream().filter(it -> it.disruption != null).count();
+      if (world.scheduler.unfinished > 0) {
+        check.stages.add("stage " + world.scheduler.stage);
+      }
+      if (check.allows(view, executor.id)) {
+        world.checks.onIdleRemoval(executor, check.target);
+        world.log("Removing executor " + executor.id + ", because it is idle");
+        executor.removal = ExecutorView.Removal.IDLE;
+        executor.isDecommissioned = true;
+      } else {
+        world.checks.count("kept by the final check");
+      }
     }
   }
 }

@@ -72,6 +72,12 @@ final class PlantedBugsTest {
   }
 
   @Test
+  void aRemovalWithoutTheFinalCheck() throws Exception {
+    assertFinds(
+        "scale-in ", "scalein/FinalCheck.java", "return !hasWorked", "return true || !hasWorked");
+  }
+
+  @Test
   void anIdleTimeoutThatRestartsWithEachScan() throws Exception {
     assertFinds(
         "an executor that may leave has stayed",

@@ -19,6 +19,7 @@ final class SimulationTest {
           "a task followed its blocks",
           "an executor has returned",
           "exited without loss",
+          "kept by the final check",
           "killed at the deadline",
           "moved",
           "moved under a disk limit",
