@@ -3,7 +3,9 @@
 import json
 import time
 
-from cluster import apply, busybox, fleet, get, leader, manifest, pods, sh, until, wait_for
+import pytest
+
+from cluster import EVENKEEL, apply, busybox, fleet, get, leader, manifest, pods, sh, until, wait_for
 
 #: The loop of docs/workers.md. A task lasts while the file /tmp/task$1 exists, and $1 names the process.
 LOOP = """work() {
@@ -85,6 +87,15 @@ def test_release_that_never_answers_goes_at_its_rollback():
     until("the status names the new pod", lambda: "has never responded" in json.dumps(get("fleet tasks")["status"]))
     apply(fleet("tasks", busybox(SERVER), probe=probe))
     until("only the good pod is left", lambda: pods("tasks") == good, timeout=90)
+
+
+@pytest.mark.parametrize("spec", [{}, {"probe": {"port": 8080, "path": "/state"}}], ids=["reports", "probe"])
+def test_wait_names_the_pod_of_a_release_that_crashes(spec):
+    good = start(busybox(SERVER if spec else LOOP + "work"), **spec)
+    apply(fleet("tasks", busybox("exit 1"), **spec))
+    until("it crash-loops", lambda: "exited repeatedly" in json.dumps(get("fleet tasks")["status"]["conditions"]))
+    (bad,) = set(pods("tasks")) - set(good)
+    assert f"pod {bad} has exited repeatedly" in sh(f"! {EVENKEEL} wait tasks --timeout 5s 2>&1")
 
 
 def test_refused_delete_is_reported_and_not_repeated_for_a_worker_that_has_become_busy():

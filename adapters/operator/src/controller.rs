@@ -1,7 +1,7 @@
 //! The running controller of one Fleet, with the operator's additions to it.
 
 use super::{
-    Context,
+    Context, crash_loop,
     credentials::Identity as WorkerIdentity,
     drains::Drains,
     history::{self, History},
@@ -355,10 +355,11 @@ impl Controller {
     pub async fn observe(&mut self) -> Observation {
         let (template, mut has_reported) = (self.spec.template(), false);
         let (mut has_any_reported, mut terminating) = (false, 0);
-        let mut old_release = OldRelease::default();
+        let (mut old_release, mut crashing) = (OldRelease::default(), None);
         if let Some(snapshot) = self.snapshot().await {
             self.update_sources(&snapshot);
             old_release = self.old_release(&snapshot);
+            crashing = crash_loop::find(&snapshot, template);
             let signaled = snapshot.executors().filter(|(_, it)| {
                 it.class() == Some(Class::Terminating)
                     && !it.has_ended()
@@ -379,6 +380,7 @@ impl Controller {
             sigterm: self.sigterm.clone(),
             terminating,
             old_release,
+            crashing_pod: crashing.map(|id| self.hooks.pods.name(id)),
             probe_error: self.prober.error(),
             drains: self.drains.status.clone(),
             refused: (self.endpoint.refused()).map(|(id, cause)| (self.hooks.pods.name(id), cause)),

@@ -9,6 +9,7 @@
 mod budget;
 mod client;
 mod controller;
+mod crash_loop;
 mod crd;
 mod credentials;
 mod drains;

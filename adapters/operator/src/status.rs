@@ -1,6 +1,7 @@
 //! Computes a Fleet's `status`. The conditions follow kstatus, which Helm and Flux use.
 
 use super::{
+    crash_loop,
     drains::{DrainStatus, NOT_PERMITTED},
     old_release::OldRelease,
     probe::{Probe, Samples},
@@ -100,6 +101,8 @@ pub(super) struct Observation {
     /// The number of terminating workers that finish their tasks after SIGTERM.
     pub terminating: u64,
     pub old_release: OldRelease,
+    /// A pod with the current template that is in a crash loop.
+    pub crashing_pod: Option<String>,
     /// Why the latest probe of some worker has failed.
     pub probe_error: Option<String>,
     /// Whether a worker with the current template has reported or responded to a probe.
@@ -292,11 +295,16 @@ impl Status {
             (None, Some(observation)) => {
                 let error = observation.lease_error.as_ref();
                 let error = error.map(|it| format!("cannot write the Fleet's Lease: {it}"));
+                // A crash is the cause of the probe's error.
+                let crash = observation
+                    .crashing_pod
+                    .as_deref()
+                    .map(crash_loop::describe);
                 let was_ready =
                     self.observed_generation == generation && self.condition(READY).is_some();
                 match (
                     assess(observation, was_ready),
-                    error.or(observation.probe_error.clone()),
+                    error.or(crash).or(observation.probe_error.clone()),
                 ) {
                     ((phase, reason, message), Some(error)) if phase != Phase::Ready => {
                         (phase, reason, format!("{error}; {message}"))
@@ -430,8 +438,10 @@ fn assess(observation: &Observation, was_ready: bool) -> (Phase, String, String)
         }
         let (ready, desired) = (group.ready, group.desired);
         let mut message = format!("{ready} of {desired} workers are ready");
-        if draining(observation) > 0 {
-            message += &format!("; {} more finish their tasks", draining(observation));
+        match draining(observation) {
+            0 => {}
+            1 => message += "; 1 more finishes its tasks",
+            count => message += &format!("; {count} more finish their tasks"),
         }
         return (Phase::Ready, "Available".to_owned(), message);
     }
@@ -502,6 +512,7 @@ mod tests {
             sigterm: Sigterm::new([8].into()),
             terminating: 0,
             old_release: OldRelease::default(),
+            crashing_pod: None,
             probe_error: None,
             has_reported: true,
             has_any_reported: true,
@@ -547,6 +558,17 @@ mod tests {
             assert_eq!(condition.expect("a condition").reason, reason);
             assert_eq!(status.condition(READY).is_some(), reason == "Available");
         }
+    }
+
+    #[test]
+    fn crash_loop_is_named_instead_of_the_probe_error_that_it_causes() {
+        let mut observation = observe([2, 2, 2], None).expect("an observation");
+        observation.crashing_pod = Some("new".to_owned());
+        observation.probe_error = Some("connection refused".to_owned());
+        let status = Status::default().next(("a", 1), Some(observation), None, "t");
+        let message = &status.unmet_condition(READY).expect("not ready").message;
+        assert!(message.contains("pod new has exited"), "{message}");
+        assert!(!message.contains("refused"), "{message}");
     }
 
     #[test]

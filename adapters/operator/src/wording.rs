@@ -18,7 +18,7 @@ pub(super) fn for_fleet(view: &mut ReasonView) {
         Reason::Quota => ("a resource quota is full", "raise it, or lower replicas"),
         Reason::Throttled => (&*view.message, "wait"),
         Reason::WaitingForRegistration => (
-            "the worker is running, but has not reported or responded to the probe",
+            "the worker has started, but has not reported or responded to the probe",
             "check its log and the condition Reporting; if this template is not meant to report, \
              set roll.waitForReports to false",
         ),

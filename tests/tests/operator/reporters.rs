@@ -64,7 +64,7 @@ async fn pod_stays_until_its_last_program_has_drained() {
         program.until(&cluster, "drained", "stop").await;
     }
     cluster
-        .until_ok("kubectl -n shop get fleet tasks -o json | grep '1 more finish their tasks'")
+        .until_ok("kubectl -n shop get fleet tasks -o json | grep '1 more finishes its tasks'")
         .await;
     second.until(&cluster, "busy&seq=7", "stop").await;
     assert_eq!(cluster.workers("shop").await, std::slice::from_ref(&pod));
