@@ -1,13 +1,16 @@
 //! Decides from a Fleet and its Deployment whether their latest release has succeeded.
 
-use super::status::{COMPATIBLE, READY, STALLED, Status, TAKEN_OVER};
+use super::{
+    status::{COMPATIBLE, READY, STALLED, Status, TAKEN_OVER},
+    workload::{IN_PROGRESS, SCALE_FAILED},
+};
 use serde_json::Value;
 
 /// How far a release has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Progress {
-    /// The operator has not seen it yet, or its rollout continues.
+    /// The operator has not seen it yet, or its rollout or the takeover continues.
     Pending,
     /// Its workers are available, and no older worker takes tasks.
     Complete,
@@ -72,10 +75,14 @@ fn assess(
         );
         is_observed &= observed.is_none_or(|it| *latest == it.observed_generation);
     }
+    // `Ready` ignores the Deployment's pods, which take tasks until the takeover has ended.
+    let takeover = status.unmet_condition(TAKEN_OVER);
+    let takeover = takeover.filter(|it| matches!(&*it.reason, IN_PROGRESS | SCALE_FAILED));
     let states = [
         (status.condition(STALLED), Progress::Failed),
-        (status.condition(READY), Progress::Complete),
         (status.unmet_condition(READY), Progress::Pending),
+        (takeover, Progress::Pending),
+        (status.condition(READY), Progress::Complete),
     ];
     let mut states = states.into_iter().filter(|_| is_observed);
     match states.find_map(|(condition, progress)| Some((condition?, progress))) {
@@ -118,6 +125,25 @@ mod tests {
                 release.progress, expected,
                 "{kind} {generation} {deployment:?}"
             );
+        }
+    }
+
+    #[test]
+    fn release_is_not_complete_before_the_takeover() {
+        let deployment = json!({"metadata": {"generation": 5}});
+        for (is_true, reason, expected) in [
+            ("False", IN_PROGRESS, Pending),
+            ("False", SCALE_FAILED, Pending),
+            ("True", "ScaledToZero", Complete),
+            // The workers may be going back to the Deployment, so this is only a warning.
+            ("False", "ReplicasOverridden", Complete),
+        ] {
+            let status = json!({"observedGeneration": 2, "conditions": [
+                {"type": READY, "status": "True"},
+                {"type": TAKEN_OVER, "status": is_true, "reason": reason}]});
+            let status = Status::deserialize(status).expect("a status");
+            let release = Release::of(2, &status, Some(("web", Some(&deployment))));
+            assert_eq!(release.progress, expected, "{reason}");
         }
     }
 }

@@ -101,6 +101,9 @@ async fn deployment_drives_its_fleet() {
     // Longer than a step takes. The workers have not reported yet.
     tokio::time::sleep(std::time::Duration::from_secs(6)).await;
     assert_eq!(replicas(&cluster).await, 2);
+    let failure = cluster.refused("evenkeel wait tasks -n shop --timeout 1s");
+    assert_has(&failure, "Deployment web still has replicas: 2");
+    assert_has(&failure, "set roll.waitForReports to false");
     report_conflicts(&cluster).await;
     until_taken_over(&cluster, "ScaledToZero", &[]).await;
     assert_eq!(replicas(&cluster).await, 0);

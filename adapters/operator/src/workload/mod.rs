@@ -11,7 +11,7 @@ pub use self::{conflicts::takeover_warnings, template::adapt_template};
 pub(super) use self::{
     deployment::path as deployment_path,
     spec::{PAUSED, reference},
-    status::{WorkloadConditions, WorkloadStatus, capacity},
+    status::{IN_PROGRESS, SCALE_FAILED, WorkloadConditions, WorkloadStatus, capacity},
 };
 
 use self::{
@@ -380,7 +380,7 @@ impl Workload {
                     self.write.spawn(scale(context, key, version, replicas));
                 }
                 if let Some((note, _)) = error {
-                    return Some((false, "ScaleFailed", note.clone()));
+                    return Some((false, SCALE_FAILED, note.clone()));
                 }
             }
             Step::Complete | Step::Wait => {}

@@ -10,6 +10,10 @@ use evenkeel_core::{
 };
 use serde::{Deserialize, Serialize};
 
+/// The reasons of the condition `TakenOver` while the operator has yet to scale the Deployment to 0.
+pub(crate) const IN_PROGRESS: &str = "InProgress";
+pub(crate) const SCALE_FAILED: &str = "ScaleFailed";
+
 /// The field `status.workload`. Only the Fleet that holds the Deployment has it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -51,9 +55,10 @@ pub(super) fn describe(status: &WorkloadStatus, replicas: u64, step: Step) -> Ve
         Step::Wait | Step::Scale(_) => {
             let message = format!(
                 "Deployment {name} still has replicas: {replicas}; it goes to 0 once the number of \
-                 workers that are ready and have reported or responded to the probe reaches {total}"
+                 workers that are ready and have reported or responded to the probe reaches {total}; \
+                 if the workers do neither, set roll.waitForReports to false"
             );
-            (false, "InProgress", message)
+            (false, IN_PROGRESS, message)
         }
         Step::Overridden => {
             let message = format!(
