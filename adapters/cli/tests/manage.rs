@@ -375,6 +375,8 @@ fn leftover_executors_are_listed_with_cleanup_advice() {
     assert_eq!(wait_for_exit(run).0, Some(0));
     let (_, _, err) = machine.run(&["stop"]);
     assert!(err.contains("start one with `evenkeel run`"), "{err}");
+    let (_, _, err) = machine.run(&["status", "tasks"]);
+    assert!(err.contains("Fleet resource, pass --namespace"), "{err}");
 }
 
 #[test]

@@ -115,7 +115,8 @@ pub fn find(name: Option<&str>) -> Result<PathBuf, CliError> {
                 };
                 format!(
                     "{hint}, or specify the URL of a run started with --listen, e.g. \
-                     http://127.0.0.1:7370"
+                     http://127.0.0.1:7370; for a Fleet resource, pass --namespace to status, \
+                     explain, logs or scale"
                 )
             });
             let reason =
