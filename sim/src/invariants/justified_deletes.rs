@@ -306,6 +306,17 @@ fn check_not_needed(
     if remaining >= target || model.suspended || model.shutdown.is_some() {
         return Ok(());
     }
+    // SERVICE: one plan may both scale in and roll out, and the rollout's notices come first. The
+    // scale-in is checked against the workers before that plan.
+    let rolled_now = model.executors.values().filter(|other| {
+        other.group == record.group
+            && other.drain_rule == Some(Why::Roll)
+            && other.draining == Some(ground_truth.now)
+    });
+    let is_service = ground_truth.config.service(&record.group).is_some();
+    if is_service && remaining + rolled_now.count() as u64 >= target {
+        return Ok(());
+    }
     if makes_room_for_move(ground_truth, process, executor) {
         return Ok(());
     }
