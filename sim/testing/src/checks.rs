@@ -315,9 +315,14 @@ impl State {
     /// Checks that the driver, which has returned, leaves pods behind only on purpose.
     pub fn check_leftovers(&mut self) {
         let checks = &self.checks;
-        let was_dropped = checks.dropped == Some((Shutdown::Leave, true));
+        // For a dropped fleet, what the driver has asked for counts, and not what the runtime did.
+        let requested = match checks.dropped {
+            Some((Shutdown::Leave, true)) => None,
+            Some((mode, true)) => Some(mode),
+            _ => checks.shutdown,
+        };
         let is_pending = !checks.running.is_empty();
-        let advice = match checks.shutdown.filter(|_| !was_dropped) {
+        let advice = match requested {
             Some(Shutdown::Leave) => return,
             Some(_) if is_pending => "It did not await `Running::finished` after the shutdown.",
             Some(_) => "The shutdown has ended without deleting them.",
