@@ -73,6 +73,13 @@ fn a_late_delete_of_a_stranded_pod_ends_no_task() {
     assert_eq!(run_basic(1_004_807).violation, None);
 }
 
+/// A proxy has responded for a worker that crashes at its start. After a reboot, another pod has the
+/// address, and answers the next probe.
+#[test]
+fn another_pods_answer_does_not_keep_a_worker_that_never_started() {
+    assert_eq!(run(7_003_774, false).violation, None);
+}
+
 #[test]
 fn a_seed_always_gives_the_same_run() {
     assert_eq!(run(0, true), run(0, true));

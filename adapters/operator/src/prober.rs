@@ -226,11 +226,12 @@ async fn send(pods: &Pods, probe: &Probe, request: &mut Request) -> Result<Activ
         request.drain = Drain::Accepted;
     }
     let result = probe.poll(ip).await;
-    let has_responded = result
-        .as_ref()
-        .err()
-        .is_none_or(|it| matches!(it.answer(), Answer::Invalid | Answer::NoUpstream));
-    if request.confirms_address && has_responded {
+    let answer = match &result {
+        // Both valid answers need the same confirmation.
+        Ok(_) => Answer::Busy,
+        Err(error) => error.answer(),
+    };
+    if request.needs_confirmation(answer) {
         confirm_address().await?;
     }
     result

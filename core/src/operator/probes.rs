@@ -43,9 +43,24 @@ pub struct Request {
     pub drain: Drain,
     /// Whether to use the spec's probe instead of the template's. Each failure switches between them.
     pub tries_latest: bool,
-    /// Whether a response counts only if the API server then confirms the address. The first
-    /// response shows that the worker has started, which is never doubted again.
-    pub confirms_address: bool,
+    /// Whether any server in the pod has responded before.
+    has_responded: bool,
+    /// Whether the worker has given a valid answer before.
+    has_answered: bool,
+}
+
+impl Request {
+    /// Returns whether the answer counts only if the API server then confirms the address. The first
+    /// response and the first valid answer each show how far the worker has started, which is never
+    /// doubted again.
+    #[must_use]
+    pub fn needs_confirmation(&self, answer: Answer) -> bool {
+        match answer {
+            Answer::Idle | Answer::Busy => !self.has_answered,
+            Answer::Invalid | Answer::NoUpstream => !self.has_responded && !self.has_answered,
+            Answer::Refused | Answer::Missing => false,
+        }
+    }
 }
 
 /// The state of the request that makes a worker take no more tasks.
@@ -158,9 +173,8 @@ impl Probes {
                 target,
                 drain,
                 tries_latest: worker.tries_latest,
-                confirms_address: snapshot
-                    .executor(executor)
-                    .is_some_and(|state| worker.has_never_responded(state)),
+                has_responded: worker.has_responded,
+                has_answered: snapshot.executor(executor).is_none_or(has_answered),
             }
         };
         due.into_iter().map(start).collect()

@@ -429,7 +429,7 @@ impl Simulation {
         if is_misdirected {
             self.note("misdirected probe", String::new);
         }
-        let is_discarded = is_misdirected && request.confirms_address && answer != Answer::Refused;
+        let is_discarded = is_misdirected && request.needs_confirmation(answer);
         let answer = if is_discarded {
             Answer::Missing
         } else {
