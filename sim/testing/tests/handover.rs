@@ -1,4 +1,4 @@
-//! The checks tell controllers apart while a driver runs two of them.
+//! The checks distinguish controllers while a driver runs two of them.
 
 use crate::kit::{secs, template};
 use evenkeel::{Event, Fleet, Notice, Shutdown};

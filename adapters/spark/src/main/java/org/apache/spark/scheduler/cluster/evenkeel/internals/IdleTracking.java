@@ -22,8 +22,8 @@ import org.apache.spark.storage.StorageLevel;
 import scala.Option;
 
 /**
- * Tells dynamic allocation about the executors that scale-in removes and replaces. It would count a
- * leaving one toward {@code minExecutors}. It would also remove a replacement after the idle
+ * Informs dynamic allocation about the executors that scale-in removes and replaces. It would count
+ * a leaving one toward {@code minExecutors}. It would also remove a replacement after the idle
  * timeout, although it would have kept the original for its data.
  *
  * <p>Only the thread of the management queue may change what dynamic allocation knows about blocks,

@@ -28,7 +28,7 @@ import org.apache.spark.scheduler.cluster.evenkeel.internals.TaskResults;
 import org.apache.spark.scheduler.cluster.k8s.KubernetesClusterSchedulerBackend;
 import org.slf4j.Logger;
 
-/** What the classes that execute plans have in common. */
+/** The state that the classes which execute plans share. */
 public final class Context {
   final KubernetesClusterSchedulerBackend backend;
   final TaskSchedulerImpl scheduler;

@@ -275,7 +275,7 @@ public final class Decommissioner implements TaskResults.Handler {
     if (!context.disruptions.containsKey(id)) {
       context.executors.dismiss(id);
     }
-    // Spark tells the executor to exit, and reports the decommissioning's reason instead of this.
+    // Spark asks the executor to exit, and reports the decommissioning's reason instead of this.
     blockManagers.unregister(
         id,
         () ->

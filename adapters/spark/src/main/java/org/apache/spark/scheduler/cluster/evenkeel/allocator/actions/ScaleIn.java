@@ -51,7 +51,7 @@ public final class ScaleIn extends SparkListener {
   private volatile DataIds liveData = DataIds.NONE;
   private volatile boolean hasVacancies;
 
-  /** {@code reportRegistrations} tells Evenkeel which executors have registered. */
+  /** {@code reportRegistrations} reports the registered executors to Evenkeel. */
   public ScaleIn(Context context, Activity activity, Runnable reportRegistrations) {
     this.context = context;
     this.sc = context.scheduler.sc();

@@ -113,7 +113,7 @@ public final class DeparturePlanner {
     }
   }
 
-  /** What all departures share during one call of {@link #plan}. */
+  /** The state that all departures share during one call of {@link #plan}. */
   private final class Tick {
     private final AppView view;
     private final DeparturePlan plan;

@@ -7,7 +7,7 @@ import java.util.Set;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.AppView;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.Holding;
 
-/** What the {@link DeparturePlanner} remembers about one executor that is leaving. */
+/** The record of the {@link DeparturePlanner} for one executor that is leaving. */
 final class Leaving {
   final String id;
   final Departure departure;
@@ -21,7 +21,7 @@ final class Leaving {
   /** The shuffles of all map outputs that have been seen on the executor. */
   final Set<Integer> shuffles = new HashSet<>();
 
-  /** What the latest scan of this departure has shown. */
+  /** The executor's data in the latest scan of this departure. */
   Holding holding = Holding.EMPTY;
 
   int peakCachedBlocks;

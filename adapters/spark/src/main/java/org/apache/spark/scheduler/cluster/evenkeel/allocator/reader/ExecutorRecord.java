@@ -3,10 +3,7 @@ package org.apache.spark.scheduler.cluster.evenkeel.allocator.reader;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.ExecutorView;
 import org.apache.spark.scheduler.cluster.evenkeel.internals.LeavingMarker;
 
-/**
- * What the driver remembers about one executor beyond Spark's own state. Only the control loop uses
- * it.
- */
+/** The driver's record of one executor, beyond Spark's own state. Only the control loop uses it. */
 public final class ExecutorRecord {
   final long registeredAtMs;
   long workedAtMs;

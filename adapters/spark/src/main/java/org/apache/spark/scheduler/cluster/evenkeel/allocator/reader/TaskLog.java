@@ -22,7 +22,7 @@ import org.apache.spark.scheduler.cluster.evenkeel.internals.TaskResults;
  * class.
  */
 public final class TaskLog implements TaskResults.Handler {
-  /** What has happened in one stage attempt. */
+  /** The history of one stage attempt. */
   static final class Attempt {
     /** The tasks that have ended, while the driver may still be fetching their results. */
     private final List<TaskInfo> ended = new ArrayList<>();

@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** What each executor held at one time. Scans are slow, so they run outside the control loop. */
+/** The executors' data at one time. Scans are slow, so they run outside the control loop. */
 public final class BlockScan {
   public static final BlockScan NONE = new BlockScan(AppView.NEVER, Map.of(), Set.of());
 

@@ -52,7 +52,7 @@ public final class ExecutorView {
   /** Whether one of them is a DStream's receiver, which drops the records that it cannot store. */
   public final boolean isReceiving;
 
-  /** Whether the executor's preStop hook is being told that the driver has taken over. */
+  /** Whether the executor's preStop hook is being notified that the driver has taken over. */
   public final boolean isMarked;
 
   /** Whether that hook may still send Spark's signal. */

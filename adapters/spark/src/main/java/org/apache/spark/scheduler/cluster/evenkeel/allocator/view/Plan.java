@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What the plans of all planners contain. The caller executes a plan before the next tick. */
+/** The common part of all plans. The caller executes a plan before the next tick. */
 public abstract class Plan {
   public static final class Message {
     public final boolean isWarning;

@@ -7,7 +7,7 @@ public final class ProfileView {
   /** The number of executors that Spark has requested. */
   public final int requested;
 
-  /** That number, or a higher one that a planner has set. */
+  /** The requested number, or a higher one that a planner has set. */
   public final int target;
 
   public final int tasksPerExecutor;

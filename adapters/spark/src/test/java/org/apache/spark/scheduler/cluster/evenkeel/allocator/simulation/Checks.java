@@ -23,9 +23,7 @@ final class Checks {
   private final Simulation world;
   private final Scenario scenario;
 
-  /**
-   * The executors that the planners have told to exit, and whose readers they must have awaited.
-   */
+  /** The executors that the planners have stopped, and whose readers they must have awaited. */
   private final Set<ModelExecutor> stopped = new HashSet<>();
 
   /** Since when each executor has been free to leave, and since when free to exit. */
@@ -85,7 +83,7 @@ final class Checks {
     require(peer.diskBytes <= scenario.diskLimit || isExcused, "a disk was overfilled", peer);
   }
 
-  /** The planner has told the executor to exit. */
+  /** The planner has stopped the executor. */
   void onStopped(ModelExecutor executor) {
     require(executor.running.isEmpty(), "an executor exited during a task", executor);
     if (!executor.blocks.isEmpty()) {
