@@ -1,6 +1,7 @@
 package org.apache.spark.scheduler.cluster.evenkeel.allocator.departure;
 
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -353,6 +354,13 @@ public final class DeparturePlanner {
         if ((hasIdle && !recipients.contains(id)) || (hasOthers && !rescuers.contains(id))) {
           plan.excluded.add(id);
         }
+      }
+      if (hasOthers) {
+        // A rescue takes precedence over the caution of an idle executor's move.
+        if (Collections.disjoint(recipients, rescuers)) {
+          plan.excluded.removeAll(rescuers);
+        }
+        rescuers.stream().filter(view.excludedPeers::contains).forEach(plan.readmitted::add);
       }
       for (String id : plan.excluded) {
         plan.info(

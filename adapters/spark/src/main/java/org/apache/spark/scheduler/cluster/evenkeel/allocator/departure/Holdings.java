@@ -122,13 +122,25 @@ public final class Holdings {
     return fitting;
   }
 
-  /** Returns the peers that have room for blocks that would be lost with the {@code sources}. */
+  /**
+   * Returns the peers that have room for blocks that would be lost with the {@code sources}. If no
+   * other has, they include those that were excluded under the stricter policy.
+   */
   public Set<String> rescuers(Collection<String> sources, Set<String> peers) {
     List<Holding> moving = holdingsWithData(sources);
+    Set<String> fitting = rescuers(moving, admitted(peers));
+    if (!fitting.isEmpty() || excluded.isEmpty()) {
+      return fitting;
+    }
+    return rescuers(
+        moving,
+        peers.stream().filter(id -> !unresponsive.contains(id)).collect(Collectors.toSet()));
+  }
+
+  private Set<String> rescuers(List<Holding> moving, Set<String> peers) {
     Set<String> fitting =
         new Load(moving, holding -> holding.cacheBytes)
-            .spread(
-                sparingCheckpoints(moving, admitted(peers)), peer -> new Storage(0, peer.heapRoom));
+            .spread(sparingCheckpoints(moving, peers), peer -> new Storage(0, peer.heapRoom));
     // An empty cache has nothing to lose.
     fitting =
         rescuers(

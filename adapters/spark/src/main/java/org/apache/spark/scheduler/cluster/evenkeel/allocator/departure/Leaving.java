@@ -33,6 +33,7 @@ final class Leaving {
   Departure.State state;
 
   private Map<Long, Integer> writers = new HashMap<>();
+  private final Set<Integer> written = new HashSet<>();
   private Long wroteAtMs;
 
   boolean isStalled;
@@ -62,8 +63,8 @@ final class Leaving {
    */
   void observeWriters(Map<Long, Integer> running, long workedAtMs) {
     writers.keySet().removeAll(running.keySet());
-    if (departure.isMigrating() && !writers.isEmpty()) {
-      shuffles.addAll(writers.values());
+    if (!writers.isEmpty()) {
+      written.addAll(writers.values());
       wroteAtMs = workedAtMs;
     }
     writers = new HashMap<>(running);
@@ -75,8 +76,11 @@ final class Leaving {
       return false;
     }
     wroteAtMs = null;
-    publishedAtMs = null;
-    return true;
+    if (departure.isMigrating()) {
+      shuffles.addAll(written);
+      publishedAtMs = null;
+    }
+    return departure.isMigrating();
   }
 
   int movedCachedBlocks() {

@@ -79,8 +79,13 @@ final class Checks {
     boolean isExcused =
         peer.writtenBytes > 0.4 * scenario.diskLimit
             || (source.removal != ExecutorView.Removal.IDLE && scenario.dropsEvents)
-            || source.writtenBytes > scenario.diskLimit;
+            || world.executors.values().stream().anyMatch(this::isMigratingAboveItsLimit);
     require(peer.diskBytes <= scenario.diskLimit || isExcused, "a disk was overfilled", peer);
+  }
+
+  /** The model lets tasks write beyond the limit, where a kubelet would end their executor. */
+  private boolean isMigratingAboveItsLimit(ModelExecutor executor) {
+    return executor.isMigrating && executor.diskBytes > scenario.diskLimit;
   }
 
   /** The planner has stopped the executor. */
@@ -100,7 +105,10 @@ final class Checks {
   /** The notice of an eviction has ended. */
   void onKilled(ModelExecutor executor) {
     count("killed at the deadline");
-    boolean hadTime = executor.disruption.noticeMs >= Scenario.FULL_NOTICE_MS;
+    // A busy executor starts to migrate late, so only the last quarter of the notice is certain.
+    boolean hadTime =
+        executor.disruption.noticeMs >= Scenario.FULL_NOTICE_MS
+            && executor.diskBytes <= ModelStorage.BYTES_PER_MS * Scenario.FULL_NOTICE_MS / 4;
     long recentMs = world.nowMs - SLACK_MS;
     require(
         !hadTime

@@ -18,7 +18,7 @@ import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.Holding;
 final class ModelStorage {
   static final int MAX_REGISTRATION_MS = 600;
 
-  private static final long BYTES_PER_MS = 100 * Scenario.MB / 1000;
+  static final long BYTES_PER_MS = 100 * Scenario.MB / 1000;
   private static final int MAX_RECEIVERS = 8;
 
   private final Simulation world;

@@ -43,6 +43,16 @@ final class SimulationTest {
   }
 
   @Test
+  void aPeerThatWasExcludedForAnIdleExecutorStillRescuesAnEvictedOne() {
+    assertTrue(Simulation.run(100_229, 0).containsKey("killed at the deadline"));
+  }
+
+  @Test
+  void anOutputThatMovesBeforeAScanHasShownItKeepsItsExecutorForTheReaders() {
+    assertTrue(Simulation.run(102_060, 0).containsKey("a task followed its blocks"));
+  }
+
+  @Test
   void aSeedRepeatsItself() {
     for (long seed = 0; seed < 10; seed++) {
       assertEquals(Simulation.run(seed, 0), Simulation.run(seed, 0));
