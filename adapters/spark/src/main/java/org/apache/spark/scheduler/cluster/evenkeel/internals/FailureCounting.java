@@ -6,7 +6,7 @@ import org.apache.spark.scheduler.cluster.k8s.ExecutorPodsAllocator;
 import org.apache.spark.scheduler.cluster.k8s.ExecutorPodsLifecycleManager;
 
 /**
- * Finds out which failures Spark's own allocator counts. The version number is no guide, because
+ * Finds out which failures Spark's own allocator counts. The version number is unreliable, as
  * vendors backport these changes.
  */
 @Patch(neededBy = Patch.Feature.ALLOCATOR)
