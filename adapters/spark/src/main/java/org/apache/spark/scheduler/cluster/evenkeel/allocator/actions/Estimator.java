@@ -24,6 +24,7 @@ public final class Estimator {
 
   private final Supplier<Context> contexts;
   private final Activity activity;
+  private final long startedAtMs = Timer.nowMs();
   private Context context;
   private ScaleInEstimate estimate;
   private long dueAtMs = AppView.NEVER;
@@ -31,7 +32,7 @@ public final class Estimator {
   private volatile boolean hasFailed;
   private volatile String caveats = "";
 
-  /** The control loop gets the context on its first call, so that it delays no executor. */
+  /** The context is created once an executor has registered, so that it delays no pod. */
   public Estimator(Supplier<Context> contexts, Activity activity) {
     this.contexts = contexts;
     this.activity = activity;
@@ -39,7 +40,8 @@ public final class Estimator {
 
   public void tick() {
     try {
-      if (!hasFailed && Timer.nowMs() >= dueAtMs) {
+      boolean hasStarted = context != null || activity.bill.hasExecutors();
+      if (hasStarted && !hasFailed && Timer.nowMs() >= dueAtMs) {
         advance();
         hasFailed = context.scanner.hasFailed();
       }
@@ -53,7 +55,7 @@ public final class Estimator {
     if (context == null) {
       context = contexts.get();
       context.reader.add(new ScaleInInputs(context.scheduler.sc(), activity));
-      estimate = new ScaleInEstimate(context.options, activity.minExecutors, Timer.nowMs());
+      estimate = new ScaleInEstimate(context.options, activity.minExecutors, startedAtMs);
     }
     dueAtMs = Timer.nowMs() + MIN_INTERVAL_MS;
     if (!activity.bill.hasIdleExecutor(Timer.nowMs())) {

@@ -147,6 +147,10 @@ public final class Bill {
     }
   }
 
+  public synchronized boolean hasExecutors() {
+    return !executors.isEmpty();
+  }
+
   public synchronized boolean hasIdleExecutor(long nowMs) {
     return executors.values().stream()
         .anyMatch(it -> it.tasks == 0 && nowMs - it.workedAtMs >= MIN_IDLE_MS);
