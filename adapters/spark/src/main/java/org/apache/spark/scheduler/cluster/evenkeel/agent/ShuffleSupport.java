@@ -4,7 +4,8 @@ import org.apache.spark.SparkEnv;
 import org.apache.spark.shuffle.sort.SortShuffleManager;
 
 /**
- * What the application's shuffle manager supports. Scale-in, evictions and rerouting all use it.
+ * The features of the application's shuffle manager, on which scale-in, evictions and rerouting
+ * depend.
  */
 public enum ShuffleSupport {
   /** Spark's own manager, whose outputs are files that can migrate. */

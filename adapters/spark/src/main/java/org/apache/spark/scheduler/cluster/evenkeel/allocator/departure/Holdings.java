@@ -30,7 +30,10 @@ public final class Holdings {
    */
   private static final double LIMIT_FILL = 0.25;
 
-  /** The same for a disk's space, which unlike a limit is rarely chosen to fit the application. */
+  /**
+   * The share of a disk's space that they may fill. Unlike a limit, a disk's size is rarely chosen
+   * to fit the application.
+   */
   private static final double DISK_FILL = 0.5;
 
   private final BlockScan scan;

@@ -9,7 +9,7 @@ import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.Text;
  * a short application waits only once.
  */
 final class DelayBudget {
-  /** What the budget allows at one time. */
+  /** The removals that the budget allows at one time. */
   static final class Allowance {
     /** How many more executors may leave, so that all can return in the time that is left. */
     final long removals;

@@ -10,7 +10,10 @@ final class MigrationSpeed {
   /** The speed that is assumed until one has been measured. Most clusters are faster. */
   private static final double ASSUMED_BYTES_PER_MS = 100_000;
 
-  /** The same for the one executor whose move provides the first measurement. Few are faster. */
+  /**
+   * The speed that is assumed for the one executor whose move provides the first measurement. Few
+   * clusters are faster.
+   */
   private static final double TRIAL_BYTES_PER_MS = 1_000_000;
 
   /** Smaller amounts show the delays around a migration instead of the bandwidth. */

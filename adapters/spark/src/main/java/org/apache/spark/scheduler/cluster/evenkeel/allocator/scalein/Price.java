@@ -3,8 +3,9 @@ package org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.Holding;
 
 /**
- * What the removal of one executor costs, as the idle time that would cost as much. An executor
- * leaves once it has been idle for that long, because a pause that has lasted tends to continue.
+ * The cost of removing one executor, expressed as the idle time that would cost as much. An
+ * executor leaves once it has been idle for that long, because a pause that has lasted tends to
+ * continue.
  */
 final class Price {
   /** A cached block never moves back, so its next reader is likely to fetch it again. */
