@@ -20,6 +20,10 @@ from syntax import Json, Syntax, UnnameableError, tagged
 HERE = Path(__file__).resolve().parent
 # These modules exist only with the feature of the same name.
 OPTIONAL_MODULES = {"backend", "driver", "fake", "file", "http", "kube", "operator", "page", "process"}
+# The features of the crates behind `evenkeel` that it lacks, and the conditions under which it enables them.
+INNER_FEATURES = {"tokens": 'any(feature = "http", feature = "kube")'}
+# The operator's decisions have been hidden and marked "not a stable API" in every release. utoipa generates the other names.
+UNSTABLE_PATHS = re.compile(r"evenkeel::core::operator|.*::__path_\w+")
 # The public modules of the dependencies' items, which are defined in private ones. The first match applies.
 PUBLIC_MODULES = {
     r"(alloc|std)::collections::": "std::collections",
@@ -85,6 +89,8 @@ class Api:
                 continue
             name = use["name"] if use else item["name"]
             path = f"{prefix}::{name}"
+            if UNSTABLE_PATHS.fullmatch(path):
+                continue
             self.cfgs[path] = (
                 cfgs | cfgs_of(item) | ({f'feature = "{name}"'} if prefix == "evenkeel" and name in OPTIONAL_MODULES else set())
             )
@@ -105,7 +111,8 @@ def cfgs_of(item: Json) -> set[str]:
     """Returns the conditions on features in the item's `cfg` attributes."""
     cfgs = set()
     for text in map(str, item["attrs"]):
-        features = [f'feature = "{name}"' for name in re.findall(r'name: "feature", value: Some\("(\w+)"\)', text)]
+        names = re.findall(r'name: "feature", value: Some\("(\w+)"\)', text)
+        features = [INNER_FEATURES.get(name, f'feature = "{name}"') for name in names]
         if "CfgTrace" in text and features:
             cfgs |= {f"any({', '.join(features)})"} if "Any(" in text else set(features)
     return cfgs
