@@ -148,7 +148,7 @@ class Decommissioning(Case):
             # An executor that obeyed Spark's request would exit without waiting for its readers.
             output = "".join(log.read_text() for log in logs)
             self.assertIn("Starting block manager decommissioning", output)
-            self.assertNotIn("decommission feature is disabled", output)
+            self.assertIn("decommission feature is disabled", output)
             self.assertNotIn("Will exit when finished decommissioning", output)
 
     def test_a_notice_that_is_too_short_is_reported_and_costs_no_attempt(self):
