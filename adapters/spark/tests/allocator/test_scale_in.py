@@ -15,14 +15,22 @@ from allocator.test_cluster_mode import Case
 from allocator.test_spot import require_of_pods, wait_for_log
 from rig.cluster_mode import ALLOCATOR, JAR, Application, build_image, write_template
 from rig.cost_jobs import SCALE_IN, finish, submit, tail
+from rig.launcher import spark_version
 
 TWO_EXECUTORS = {"executor.instances": 2, "dynamicAllocation.maxExecutors": 2, "scheduler.minRegisteredResourcesRatio": 0}
 SHORT_TIMEOUT = {"dynamicAllocation.executorIdleTimeout": "15s"}
+BLOCK_METADATA = "org.apache.spark.network.netty.BlockReplicationMetadata"
 WITH_SIDECAR = {"containers": [{"name": "spark"}, {"name": "sidecar", "image": "busybox:1", "command": ["sleep", "9999"]}]}
 
 
 def setUpModule():
     build_image()
+
+
+def strict_kryo(registers_metadata=True):
+    classes = ["[Ljava.lang.Object;", *([BLOCK_METADATA] if registers_metadata and spark_version() >= (4, 3) else [])]
+    settings = {"serializer": "org.apache.spark.serializer.KryoSerializer", "kryo.registrationRequired": "true"}
+    return settings | {"kryo.classesToRegister": ",".join(classes)}
 
 
 class CostCase(Case):
@@ -200,15 +208,20 @@ class Long(CostCase):
         self.assertNotIn("because it is idle", outcome.log)
 
     def test_map_outputs_move_if_kryo_accepts_their_metadata(self):
-        settings = {"serializer": "org.apache.spark.serializer.KryoSerializer", "kryo.registrationRequired": "true"}
-        outcome = self.run_job("kryo", tail(80, reads_slowly=False), settings | {"kryo.classesToRegister": "[Ljava.lang.Object;"})
+        outcome = self.run_job("kryo", tail(80, reads_slowly=False), strict_kryo())
         self.assertIn("Spark may fail to migrate blocks", outcome.log)
         self.assert_one_left_early(outcome)
 
+    def test_map_outputs_stay_if_kryo_refuses_their_metadata(self):
+        if spark_version() < (4, 3):
+            self.skipTest("Kryo knows the metadata of this Spark")
+        log = self.run_job("kryo-metadata", tail(45, reads_slowly=False), strict_kryo(registers_metadata=False)).log
+        self.assertRegex(log, f"can't move: .*Class is not registered: {BLOCK_METADATA}")
+        self.assertNotIn("because it is idle", log)
+
     def test_cached_blocks_that_kryo_refuses_to_send_stay(self):
-        settings = {"serializer": "org.apache.spark.serializer.KryoSerializer", "kryo.registrationRequired": "true"}
         plan = {"cached": {"bytes": 1 << 20, "load_seconds": 3, "steps": 1, "step_seconds": 0, "pause": 165}}
-        log = self.run_job("kryo-cache", plan, SHORT_TIMEOUT | settings | {"kryo.classesToRegister": "[Ljava.lang.Object;"}).log
+        log = self.run_job("kryo-cache", plan, SHORT_TIMEOUT | strict_kryo()).log
         self.assertRegex(log, "can't move: .*Class is not registered(?s:.*)removed 0 executors")
 
     def test_executors_that_are_still_starting_end_with_the_application(self):

@@ -117,7 +117,7 @@ final class LayeringTest {
       }
     }
     String lookup =
-        "internals/(Members\\.(type|field|optionalField|method|optionalMethod|constructor)|Fields\\..*)";
+        "internals/(Members\\.(type|field|optionalField|method|optionalMethod|constructor|optionalConstructor)|Fields\\..*)";
     assertNoUse(
         "(agent/)?internals/(?!Fields|Members|StartupCheck).*",
         use -> isIn(use, lookup) && !use.caller.equals("<clinit>"));

@@ -73,6 +73,16 @@ public final class Members {
             () -> new NoSuchMethodError(owner.getName() + " with " + parameters + " parameters"));
   }
 
+  /** Like {@link #constructor}, for a class that only some versions of Spark have. */
+  public static Optional<Constructor<?>> optionalConstructor(String owner, int parameters) {
+    try {
+      return Optional.of(
+          constructor(Class.forName(owner, false, Members.class.getClassLoader()), parameters));
+    } catch (ClassNotFoundException e) {
+      return Optional.empty();
+    }
+  }
+
   public static Object get(Field field, Object target) {
     try {
       return field.get(target);

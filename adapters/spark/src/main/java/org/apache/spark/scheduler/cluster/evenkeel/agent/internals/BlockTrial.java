@@ -1,6 +1,8 @@
 package org.apache.spark.scheduler.cluster.evenkeel.agent.internals;
 
+import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
@@ -29,6 +31,13 @@ public final class BlockTrial {
   /** The result's type differs between Scala 2.12 and 2.13. */
   private static final Method STORED_SHUFFLES =
       Members.method(MigratableResolver.class, "getStoredShuffles");
+
+  /**
+   * Spark 4.3 sends this class with each block instead of a pair, and does not register it with
+   * Kryo.
+   */
+  private static final Optional<Constructor<?>> METADATA =
+      Members.optionalConstructor("org.apache.spark.network.netty.BlockReplicationMetadata", 4);
 
   /** A migration keeps the serialized block on the heap, beside its objects. */
   private static final double MAX_HEAP_SHARE = 0.25;
@@ -97,6 +106,10 @@ public final class BlockTrial {
 
   private void copyMetadata(StorageLevel level, ClassTag<?> type) {
     SerializerInstance serializer = serializers.getSerializer(ANY, false).newInstance();
-    serializer.deserialize(serializer.serialize(new Tuple2<>(level, type), ANY), ANY);
+    Object metadata =
+        METADATA.isPresent()
+            ? Members.create(METADATA.get(), level, type, Option.empty(), false)
+            : new Tuple2<>(level, type);
+    serializer.deserialize(serializer.serialize(metadata, ANY), ANY);
   }
 }
