@@ -20,6 +20,7 @@ from allocator.results.faults import Director
 from allocator.results.session import ALL_OPTIONS, DECOMMISSION, SCALE_IN, Session, prepare
 from allocator.test_differential import parse_seeds
 from rig import skips
+from rig.cluster_mode import ALLOCATOR
 
 # Spark can't roll back a last stage that has already delivered or committed a partition.
 SPARKS_OWN_ABORT = r"cannot rollback the ResultStage|indeterminate results from old attempt"
@@ -47,6 +48,14 @@ class Short(RollbackCase):
 class Rollback(RollbackCase):
     def test_scale_in_restores_no_discarded_output(self):
         self.assert_right_after_rollback("rollback-scale-in", SCALE_IN, "scale_in")
+
+    def test_a_crash_in_the_last_stage_rolls_back_the_middle_stage(self):
+        # The surviving task then fails on a later fetch, so the last stage has delivered nothing and can be rolled back.
+        small_fetches = {"reducer.maxSizeInFlight": "1m", "reducer.maxBlocksInFlightPerAddress": 1}
+        with Session("rollback-ancestor", ALLOCATOR | queries.ROLLBACK_SETTINGS | small_fetches) as session:
+            reply = session.send(sql=queries.salted())
+            Director(session, reply, {"sink": "crash"}).run()
+            self.assertIsNone(queries.difference(session.finish(reply)))
 
 
 class Races(skips.TestCase):
