@@ -3,6 +3,7 @@ package org.apache.spark.scheduler.cluster.evenkeel.internals;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.locks.Lock;
@@ -12,6 +13,7 @@ import org.apache.spark.scheduler.MapStatus;
 import org.apache.spark.storage.BlockManagerId;
 import org.objenesis.ObjenesisHelper;
 import scala.Function1;
+import scala.Option;
 
 /**
  * The driver's record of one shuffle, which distinguishes lost map outputs from discarded ones.
@@ -46,6 +48,9 @@ final class GuardedShuffleStatus extends ShuffleStatus {
   private boolean isCollectingMove;
   private volatile boolean hasUnpublishedMoves;
 
+  /** The executors that outputs have left since the last publication. */
+  private Set<BlockManagerId> unpublishedSources;
+
   /**
    * @deprecated The parameters of Spark's constructor depend on its version. Use {@link #replace}.
    */
@@ -74,6 +79,7 @@ final class GuardedShuffleStatus extends ShuffleStatus {
     guarded.shuffle = shuffle;
     guarded.listener = listener;
     guarded.discardedIds = Set.of();
+    guarded.unpublishedSources = new HashSet<>();
     return guarded;
   }
 
@@ -104,8 +110,11 @@ final class GuardedShuffleStatus extends ShuffleStatus {
     lock.lock();
     try {
       super.removeOutputsByFilter(filter);
-      // A lost executor no longer serves the outputs that have left it.
-      publishMoves();
+      // A lost executor no longer serves the outputs that have left it. The exits of other
+      // executors publish nothing, because hundreds of them may follow each other.
+      if (unpublishedSources.stream().anyMatch(source -> (Boolean) filter.apply(source))) {
+        publishMoves();
+      }
       if (!isRemovingLostOutputs) {
         discardedIds =
             Arrays.stream(mapStatusesDeleted())
@@ -129,6 +138,10 @@ final class GuardedShuffleStatus extends ShuffleStatus {
         listener.onIgnored(shuffle, mapId);
       } else {
         int available = numAvailableMapOutputs();
+        Option<MapStatus> output = getMapStatus(mapId);
+        if (output.isDefined()) {
+          unpublishedSources.add(output.get().location());
+        }
         isCollectingMove = listener.collectsMoves();
         super.updateMapOutput(mapId, location);
         isCollectingMove = false;
@@ -148,6 +161,7 @@ final class GuardedShuffleStatus extends ShuffleStatus {
     try {
       hasUnpublishedMoves = isCollectingMove;
       if (!isCollectingMove) {
+        unpublishedSources.clear();
         super.invalidateSerializedMapOutputStatusCache();
       }
     } finally {

@@ -124,19 +124,33 @@ final class RollbackGuardTest {
   }
 
   @Test
-  void movesReachTheLookupsWhenTheyArePublishedOrAnExecutorIsLost() throws Exception {
-    register(7);
+  void movesReachTheLookupsWhenTheyArePublishedOrTheirSourceIsLost() throws Exception {
     List<Runnable> causes =
         List.of(
             () -> LocationBroadcasts.publishMoves(tracker),
-            () -> tracker.removeOutputsOnExecutor("1"));
+            () -> tracker.removeOutputsOnExecutor("1"),
+            () -> tracker.removeOutputsOnHost(SOURCE.host()));
     for (Runnable cause : causes) {
+      register(7);
       cacheLocations();
       assertTrue(migrate(7));
       assertTrue(areLocationsCached());
       cause.run();
       assertFalse(areLocationsCached());
     }
+  }
+
+  @Test
+  void theExitOfAnExecutorWhoseMovesArePublishedKeepsTheLocations() throws Exception {
+    register(7);
+    assertTrue(migrate(7));
+    LocationBroadcasts.publishMoves(tracker);
+    cacheLocations();
+    tracker.updateMapOutput(SHUFFLE, 7, executor("3"));
+    tracker.removeOutputsOnExecutor("1");
+    assertTrue(areLocationsCached());
+    tracker.removeOutputsOnExecutor("2");
+    assertFalse(areLocationsCached());
   }
 
   @Test

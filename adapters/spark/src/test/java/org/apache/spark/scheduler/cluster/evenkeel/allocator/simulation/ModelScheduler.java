@@ -219,7 +219,9 @@ final class ModelScheduler {
   void onLost(ModelExecutor executor, boolean isUnplanned) {
     executor.running.forEach(attempt -> pending.add(attempt.partition));
     executor.running.clear();
-    publishMoves();
+    if (published != null && published.contains(executor)) {
+      publishMoves();
+    }
     if (isUnplanned) {
       redirect();
     }
