@@ -71,6 +71,8 @@ final class Departure {
     boolean hasReaders;
     /** The earliest {@link #uploadsSinceMs} of all executors that are leaving. */
     long uploadsSinceMs = Long.MAX_VALUE;
+    /** Since when the executor has been excluded from the peers, if that was before its departure. */
+    long excludedAtMs = Long.MAX_VALUE;
 
     int blocks() {
       return outputs + cachedBlocks;
@@ -249,7 +251,8 @@ final class Departure {
       return blocksReplacement || hasNoDestination || (isStalled(nowMs) && kind != Kind.OPTIONAL) ? Step.STOP : Step.WAIT;
     }
     // A large block may be on its way here. If it arrived just before the exit, Spark would forget its other copy.
-    boolean mayReceive = scannedAtMs - startedAtMs < PEER_LAG_MS || (kind != Kind.DISRUPTION && state.uploadsSinceMs < startedAtMs);
+    boolean wasPeerOfUpload = state.uploadsSinceMs < Math.min(startedAtMs, state.excludedAtMs);
+    boolean mayReceive = scannedAtMs - startedAtMs < PEER_LAG_MS || (kind != Kind.DISRUPTION && wasPeerOfUpload);
     // The executor still reports that it has dropped its last cached block.
     boolean mayReport = scannedAtMs - blocksChangedAtMs < SETTLE_MS;
     return isRedirected && isIdle && !mayReceive && !mayReport ? Step.STOP : Step.WAIT;

@@ -29,6 +29,9 @@ public final class DeparturePlanner {
   private final Map<String, Leaving> leaving = new LinkedHashMap<>();
   private final Set<String> knownDisruptions = new HashSet<>();
 
+  /** Since when each excluded peer has been excluded. A later migration sends it nothing. */
+  private final Map<String, Long> excludedAtMs = new HashMap<>();
+
   /** The peers that the previous plan has kept. */
   private Set<String> kept = Set.of();
 
@@ -45,12 +48,14 @@ public final class DeparturePlanner {
     DeparturePlan plan = new DeparturePlan();
     beginDepartures(view, plan);
     forgetEnded(view, plan);
+    excludedAtMs.keySet().retainAll(view.excludedPeers);
     view.profiles.keySet().forEach(profile -> plan.floors.put(profile, 0));
     if (leaving.isEmpty()) {
       plan.readmitted.addAll(view.excludedPeers);
     } else {
       new Tick(view, plan).advanceAll();
     }
+    plan.excluded.forEach(id -> excludedAtMs.put(id, view.nowMs));
     kept = plan.kept;
     return plan;
   }
@@ -249,6 +254,7 @@ public final class DeparturePlanner {
       state.mayRedirect = view.nowMs - redirectedAtMs >= view.intervalMs();
       state.isReplaced = peersByProfile.getOrDefault(profile.id, 0) >= profile.target;
       state.uploadsSinceMs = uploadsSinceMs;
+      state.excludedAtMs = excludedAtMs.getOrDefault(executor.id, Long.MAX_VALUE);
       state.hasPeer = choice.hasPeer(executor);
       state.isAnothersTurn = choice.isAnothersTurn(executor, plan);
       // Spark would send the map outputs to the peers too, whether or not they have room.

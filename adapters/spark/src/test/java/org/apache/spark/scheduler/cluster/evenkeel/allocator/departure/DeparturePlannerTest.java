@@ -109,6 +109,38 @@ final class DeparturePlannerTest {
   }
 
   @Test
+  void anEmptyExecutorWaitsOnlyForTheMigrationsThatHadItAsAPeer() {
+    add("busy", 100).isBusy = true;
+    add("receiver", 0).isBusy = true;
+    add("next", 0);
+    removeIdle("s1", 100);
+    assertEquals(Set.of("busy", "receiver"), advance());
+    removeIdle("receiver", 0);
+    removeIdle("next", 0);
+    advance();
+    advance();
+    assertEquals(List.of("next"), stopped);
+    store("s1", 0);
+    advance();
+    assertEquals(Set.of("next", "receiver", "s1"), Set.copyOf(stopped));
+  }
+
+  @Test
+  void anExecutorThatWasReadmittedWaitsForTheRunningMigrations() {
+    add("busy", 100).isBusy = true;
+    add("next", 0);
+    removeIdle("s1", 100);
+    assertEquals(Set.of("busy"), advance());
+    evict("s2", 100, 120_000);
+    assertEquals(Set.of("busy", "next"), advance());
+    store("s2", 0);
+    removeIdle("next", 0);
+    advance();
+    advance();
+    assertEquals(List.of("s2"), stopped);
+  }
+
+  @Test
   void aMigrationWaitsUntilItsOnlyPeerHasFinishedItsStart() {
     add("new", 0).isStarting = true;
     evict("s1", 100, 120_000);
