@@ -113,6 +113,13 @@ public final class Holdings {
             .isEmpty();
   }
 
+  /** Returns whether each of the {@link #rescuers} has room for an unlucky share of the blocks. */
+  boolean withstandBadLuck(Collection<String> sources, Set<String> rescuers) {
+    Load disk = new Load(holdingsWithData(sources), holding -> holding.diskBytes, maxReceivers);
+    return rescuers.stream()
+        .allMatch(id -> limitedDisk(of(id)).roomWithin(1) >= disk.worstShare(rescuers.size()));
+  }
+
   /**
    * Returns the recipients that are close to their limit, and that already have their even share of
    * the {@code sources}' data. The others can take the rest.

@@ -83,6 +83,11 @@ final class Leaving {
     return departure.isMigrating();
   }
 
+  /** Returns whether the executor makes room for a larger one, which has no deadline. */
+  boolean isReplacedForSize() {
+    return departure.isOptional() && !isIdle;
+  }
+
   int movedCachedBlocks() {
     return peakCachedBlocks - holding.cachedBlocks;
   }

@@ -68,7 +68,7 @@ final class Load {
   }
 
   /** Returns how much one of that many recipients may get. */
-  private double worstShare(int recipients) {
+  double worstShare(int recipients) {
     double mean = (double) total / recipients;
     double portion = Math.max(largestBlock, largestSource / Math.min(maxReceivers, recipients));
     // The number of portions that a recipient gets is roughly Poisson distributed.

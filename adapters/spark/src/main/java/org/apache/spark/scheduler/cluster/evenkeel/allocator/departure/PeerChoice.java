@@ -45,6 +45,7 @@ final class PeerChoice {
 
   private Set<String> rescuers;
   private Boolean takesTurns;
+  private Boolean isUneven;
 
   PeerChoice(AppView view, Options options, Map<String, Leaving> leaving) {
     this.view = view;
@@ -97,7 +98,15 @@ final class PeerChoice {
   boolean isAnothersTurn(Leaving executor, DeparturePlan plan) {
     return !executor.departure.isMigrating()
         && !(sending.isEmpty() && plan.migrating.isEmpty())
-        && takesTurns();
+        && (takesTurns() || (executor.isReplacedForSize() && isUneven()));
+  }
+
+  /** Returns whether a few large blocks could overfill a peer, if chance sends them all there. */
+  private boolean isUneven() {
+    if (isUneven == null) {
+      isUneven = !holdings.withstandBadLuck(leaving.keySet(), rescuers());
+    }
+    return isUneven;
   }
 
   private Set<String> recipients() {

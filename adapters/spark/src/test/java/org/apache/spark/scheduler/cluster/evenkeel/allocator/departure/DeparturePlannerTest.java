@@ -245,6 +245,34 @@ final class DeparturePlannerTest {
     assertEquals(List.of("s1", "s2"), migrating);
   }
 
+  private void replaceFourExecutors(long blockMebibytes) {
+    diskLimit = 200 * MIB;
+    for (int index = 0; index < 9; index++) {
+      add("peer" + index, 55);
+    }
+    for (int index = 0; index < 4; index++) {
+      removeIdle("s" + index, 55);
+      executors.get("s" + index).removal = ExecutorView.Removal.SIZE;
+      holdings.get("s" + index).largestBlock = blockMebibytes * MIB;
+    }
+    advance();
+  }
+
+  @Test
+  void replacedExecutorsTakeTurnsIfTheirLargeBlocksCouldMeetOnOnePeer() {
+    replaceFourExecutors(55);
+    assertEquals(List.of("s0"), migrating);
+    store("s0", 0);
+    advance();
+    assertEquals(List.of("s0", "s1"), migrating);
+  }
+
+  @Test
+  void replacedExecutorsWithSmallBlocksStartTogether() {
+    replaceFourExecutors(1);
+    assertEquals(4, migrating.size());
+  }
+
   private void evictTenFullExecutors(int sourceNodes, int peerNodes) {
     diskLimit = 400 * MIB;
     for (int index = 0; index < 10; index++) {
