@@ -93,13 +93,14 @@ def phase_figures(record: Record) -> Figures:
         case "scale-in":
             once = count("GB moved once")
             stayers = ceil(record["size"] * record["gb"] / (DISK_FILL * record["disk_gb"]))
-            allowed = max(0, min(count("idle executors"), record["size"] - stayers))
+            idle, gone = (record["size"] - count(name) for name in ("busy executors", "remaining executors"))
+            allowed = max(0, min(idle, record["size"] - stayers))
             return {
                 "GB on each executor": record["gb"],
-                "idle executors": count("idle executors"),
-                "gone at the end": count("exits"),
+                "idle executors": idle,
+                "gone at the end": gone,
                 "allowed to leave by evenly filled disks": allowed,
-                NOT_GONE: 100 * max(0, 1 - count("exits") / allowed) if allowed else 0,
+                NOT_GONE: 100 * max(0, 1 - gone / allowed) if allowed else 0,
                 MOVES: (once + count("GB moved again")) / once if once else 0,
                 "fullest disk, GB": count("fullest disk GB"),
                 LOST: count("lost blocks"),

@@ -109,10 +109,12 @@ final class Phases {
         () -> cluster.runningTasks() == stragglers && workload.queuedEvents() < 100);
     meter.begin();
     for (ScriptedExecutor executor : cluster.executors.values()) {
-      counts.add("idle executors", executor.tasks.isEmpty() ? 1 : 0);
+      counts.add("busy executors", executor.tasks.isEmpty() ? 0 : 1);
       counts.max("fullest disk GB", executor.storage.diskBytes / 1e9);
     }
     workload.sleep(seconds);
+    // The number of exits would include the executors that an earlier phase has replaced.
+    counts.add("remaining executors", cluster.executors.size());
     leftover = job;
     return meter.end();
   }

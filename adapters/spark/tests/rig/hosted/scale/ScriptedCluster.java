@@ -126,7 +126,6 @@ final class ScriptedCluster {
     ScriptedExecutor executor = executors.remove(id);
     if (executor != null) {
       executor.hasExited = true;
-      counts.add("exits", 1);
       counts.add("lost blocks", executor.storage.blocks());
       RpcAddress address = executor.endpoint.address();
       dispatcher.postToAll(new RemoteProcessDisconnected(address));
