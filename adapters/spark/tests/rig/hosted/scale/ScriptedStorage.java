@@ -4,6 +4,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.spark.MapOutputTrackerMaster;
 import org.apache.spark.scheduler.CompressedMapStatus;
 import org.apache.spark.scheduler.MapStatus;
 import org.apache.spark.scheduler.MapStatus$;
@@ -142,9 +143,17 @@ final class ScriptedStorage {
         .toArray();
   }
 
-  /** Returns the number of outputs and cached blocks that an exit would lose. */
+  /**
+   * Returns the number of outputs and cached blocks that an exit would lose. An output that arrived
+   * after its shuffle's cleanup has no reader, and does not count.
+   */
   int blocks() {
-    return cached.size() + shuffles.values().stream().mapToInt(files -> files.unmoved).sum();
+    MapOutputTrackerMaster tracker = cluster.scheduler.mapOutputTracker();
+    return cached.size()
+        + shuffles.keySet().stream()
+            .filter(tracker::containsShuffle)
+            .mapToInt(this::outputsOf)
+            .sum();
   }
 
   private void store(Output output) {
