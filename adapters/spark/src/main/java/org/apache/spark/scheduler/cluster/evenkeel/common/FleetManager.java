@@ -20,6 +20,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.spark.SparkConf;
+import org.apache.spark.SparkContext;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.SparkException;
 import org.apache.spark.resource.ResourceProfile;
@@ -44,7 +45,7 @@ public final class FleetManager {
   private static final int MAX_TARGET = 1 << 30;
 
   public final Groups groups = new Groups();
-  public final Timer timer = new Timer("evenkeel-monitor");
+  public final Timer timer = new Timer("evenkeel-monitor", this::isStopping);
   public final Requests requests;
   public final Fleet fleet;
   final CreationLog creations = new CreationLog(groups, timer);
@@ -61,9 +62,10 @@ public final class FleetManager {
   private final Set<Group> retrying = new HashSet<>();
   /** The error that was last logged for each group whose definition cannot be built. */
   private final Map<Group, String> buildErrors = new HashMap<>();
-  /** Both are null until {@link #attach}. Before that all targets are 0, so there is nothing to report. */
+  /** These are null until {@link #attach}. Before that all targets are 0, so there is nothing to report. */
   private volatile GroupMonitor monitor;
   private volatile ExecutorTracker executors;
+  private volatile SparkContext sc;
 
   public FleetManager(SparkConf conf, String name, ExecutorProvider provider) throws IOException, InterruptedException {
     this.conf = conf;
@@ -98,17 +100,22 @@ public final class FleetManager {
    */
   public ExecutorTracker attach(CoarseGrainedSchedulerBackend backend, TaskSchedulerImpl scheduler,
       BiConsumer<String, ExecutorLossReason> remove, BiConsumer<String, ExecutorLoss> onLoss) {
+    sc = scheduler.sc();
     FleetSource metrics = new FleetSource();
-    metrics.register(scheduler.sc(), timer);
+    metrics.register(sc, timer);
     monitor = new GroupMonitor(scheduler, groups, fleet, metrics);
     executors = new ExecutorTracker(this, backend, scheduler, remove, onLoss.andThen((id, loss) -> metrics.onLoss(loss)));
     timer.every(Duration.ofSeconds(10), monitor::poll);
     return executors;
   }
 
+  private boolean isStopping() {
+    return sc != null && sc.isStopped();
+  }
+
   /** Returns a timer with a thread of its own, which stops with the fleet. */
   public Timer newTimer(String name) {
-    Timer created = new Timer(name);
+    Timer created = new Timer(name, this::isStopping);
     otherTimers.add(created);
     return created;
   }

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.apache.spark.util.ThreadUtils;
 import org.slf4j.Logger;
 
@@ -12,8 +13,11 @@ public final class Timer {
   private static final Logger LOG = Loggers.of(Timer.class);
 
   private final ScheduledExecutorService thread;
+  private final BooleanSupplier isStopping;
 
-  public Timer(String name) {
+  /** Errors are expected once the application {@code isStopping}, because Spark closes its endpoints before the fleet stops. */
+  public Timer(String name, BooleanSupplier isStopping) {
+    this.isStopping = isStopping;
     thread = ThreadUtils.newDaemonSingleThreadScheduledExecutor(name);
   }
 
@@ -24,25 +28,27 @@ public final class Timer {
 
   public void after(Duration delay, Runnable task) {
     try {
-      thread.schedule(logErrors(task), delay.toMillis(), TimeUnit.MILLISECONDS);
+      thread.schedule(() -> attempt(task), delay.toMillis(), TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       LOG.debug("Discarded a task because the fleet has stopped", e);
     }
   }
 
   public void every(Duration period, Runnable task) {
-    thread.scheduleWithFixedDelay(logErrors(task), period.toMillis(), period.toMillis(), TimeUnit.MILLISECONDS);
+    thread.scheduleWithFixedDelay(() -> attempt(task), period.toMillis(), period.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** Without this, an error would silently cancel a periodic task. */
-  private static Runnable logErrors(Runnable task) {
-    return () -> {
-      try {
-        task.run();
-      } catch (Exception | LinkageError e) {
+  /** Runs the task on the caller's thread, and logs its error, which would otherwise silently cancel a periodic task. */
+  public void attempt(Runnable task) {
+    try {
+      task.run();
+    } catch (Exception | LinkageError e) {
+      if (isStopping.getAsBoolean()) {
+        LOG.debug("A task has raced with the application's shutdown", e);
+      } else {
         LOG.warn("A background task failed", e);
       }
-    };
+    }
   }
 
   /** Discards the scheduled tasks, and all later ones. */

@@ -32,7 +32,7 @@ final class RollbackGuardTest {
   private final SparkConf conf =
       new SparkConf(false).set("spark.shuffle.mapOutput.dispatcher.numThreads", "1");
   private final LocationBroadcasts broadcasts =
-      new LocationBroadcasts(conf, new CountingBroadcasts(), new Timer("test"), true);
+      new LocationBroadcasts(conf, new CountingBroadcasts(), new Timer("test", () -> false), true);
   private final MapOutputTrackerMaster tracker = new MapOutputTrackerMaster(conf, broadcasts, true);
   private int destroyedBroadcasts;
 

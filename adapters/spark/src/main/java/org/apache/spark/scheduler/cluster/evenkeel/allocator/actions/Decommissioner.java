@@ -185,9 +185,11 @@ public final class Decommissioner implements TaskResults.Handler {
             context.backend.decommissionExecutor(
                 id, new ExecutorDecommissionInfo(reason, Option.empty()), false, true));
     kept.set(plan.kept);
-    attempt(() -> mark(plan.marked));
-    attempt(() -> choosePeers(view, plan));
-    attempt(() -> abort(plan));
+    // A request may time out. The planner does not repeat the steps that follow it.
+    Timer timer = context.manager.timer;
+    timer.attempt(() -> mark(plan.marked));
+    timer.attempt(() -> choosePeers(view, plan));
+    timer.attempt(() -> abort(plan));
     for (String id : plan.migrating) {
       // Blocks that have moved stay available to running tasks, even if the executor is killed
       // before the last one has.
@@ -206,16 +208,6 @@ public final class Decommissioner implements TaskResults.Handler {
     }
     plan.stalled.forEach(id -> context.reader.recordOf(id).isStalled = true);
     plan.unrerouted.forEach(context.agents::onAwaited);
-  }
-
-  /** A request may time out. The planner does not repeat the steps that follow it. */
-  private static void attempt(Runnable step) {
-    try {
-      step.run();
-    } catch (
-        Exception e) { // Spark's Scala methods throw checked exceptions without declaring them.
-      LOG.warn("A background task failed", e);
-    }
   }
 
   private void mark(List<String> executors) {
