@@ -146,7 +146,8 @@ class Decommissioning(Case):
                 time.sleep(15)
                 self.assertNotIn("removed due to idle timeout", app.kubectl("logs", app.driver))
                 app.gate.open()
-                self.assert_succeeds(app, "the map task ran once", "Executors 2 removed due to idle timeout")
+                # Spark 4.0 omits the space in its message.
+                self.assert_succeeds(app, "the map task ran once", "Executors 2 ?removed due to idle timeout")
             finally:
                 app.kubectl("uncordon", "node1")
 
