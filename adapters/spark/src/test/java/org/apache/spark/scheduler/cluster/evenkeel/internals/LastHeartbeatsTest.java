@@ -44,7 +44,7 @@ final class LastHeartbeatsTest {
 
   private static Object isKnown(RpcEndpointRef endpoint, String executor) {
     BlockManagerId manager = BlockManagerId.apply(executor, "host", 1, Option.empty());
-    return endpoint.askSync(new BlockManagerHeartbeat(manager), ClassTag$.MODULE$.Boolean());
+    return endpoint.askSync(new BlockManagerHeartbeat(manager), ClassTag$.MODULE$.AnyRef());
   }
 
   @Test

@@ -5,9 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Properties;
 import org.apache.spark.scheduler.SparkListenerJobStart;
-import org.apache.spark.scheduler.StageInfo;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.AppView;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.Members;
 import org.junit.jupiter.api.Test;
+import scala.collection.immutable.Nil$;
 
 /** Tests that only a running query counts as a stream. */
 final class StreamsTest {
@@ -21,9 +22,10 @@ final class StreamsTest {
   private void runBatch() {
     Properties job = new Properties();
     job.setProperty("sql.streaming.queryId", "1");
+    // The constructor takes another `Seq` in Scala 2.12.
+    var constructor = Members.constructor(SparkListenerJobStart.class, 4);
     streams.onJobStart(
-        new SparkListenerJobStart(
-            0, 0, scala.collection.immutable.List$.MODULE$.<StageInfo>empty(), job));
+        (SparkListenerJobStart) Members.create(constructor, 0, 0L, Nil$.MODULE$, job));
   }
 
   private boolean isRunning() {
