@@ -20,11 +20,18 @@ enter_allocator_tests() {
   cd adapters/spark/tests || return
 }
 
+# unit_tests SPARK_VERSION: Java 11 can run the tests, but cannot compile them against Spark 4.
+unit_tests() {
+  local jvm=()
+  [[ $1 != 3.* ]] || jvm=("-Djvm=$tools/lib/jvm/bin/java")
+  mvn -q -B -f adapters/spark test "-Dspark.home=$SPARK_HOME" "${jvm[@]}"
+}
+
 # simulated_tests SPARK_VERSION
 simulated_tests() (
   first_seed=$((RANDOM * 10))
+  step "$1-unit" unit_tests "$1" || exit
   enter_allocator_tests "$1" || exit
-  step "$1-unit" mvn -q -B -f .. test "-Dspark.home=$SPARK_HOME" || exit
   for suite in allocator.{test_allocator.{Links,Simulated},test_child_process,test_guards.{Fetches,HandOver},test_memory,test_policies,test_same_pods}; do
     step "$1-$suite" python3 -m unittest -v "$suite" || exit
   done
