@@ -1,6 +1,7 @@
 package org.apache.spark.scheduler.cluster.evenkeel.agent.internals;
 
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import org.apache.spark.scheduler.cluster.evenkeel.internals.Members;
 import org.apache.spark.shuffle.ShuffleManager;
@@ -18,6 +19,9 @@ final class LateShuffleManagerTest {
     LateShuffleManager.repair(blocks, null);
     LateShuffleManager.repair(blocks, shuffles);
     LateShuffleManager.repair(blocks, ObjenesisHelper.newInstance(SortShuffleManager.class));
+    assumeTrue(
+        Members.optionalField(BlockManager.class, "shuffleManagerInitWaitingTimeoutMs").isEmpty(),
+        "this Spark waits for the shuffle manager");
     assertSame(shuffles, Members.get(Members.field(BlockManager.class, "shuffleManager"), blocks));
   }
 }
