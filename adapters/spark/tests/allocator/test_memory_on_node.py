@@ -62,7 +62,9 @@ class OversizedTask(skips.TestCase):
 
     def test_a_small_executor_stays_if_kryo_may_refuse_to_send_its_blocks(self):
         kryo = {"serializer": "org.apache.spark.serializer.KryoSerializer", "kryo.registrationRequired": "true"}
-        self.assertNotIn("Draining executor", self.survive("python", "kubeflow", 1, {"evenkeel.decommission.enabled": "true", **kryo}))
+        log = self.survive("python", "kubeflow", 1, {"evenkeel.decommission.enabled": "true", **kryo})
+        # The first four executors are the small ones. An added executor holds no blocks, and may leave once the job has ended.
+        self.assertNotRegex(log, r"Draining executor [1-4] ")
 
     def test_task_above_the_maximum_fails_the_job(self):
         outcome = run_job("too-large", "resize")
