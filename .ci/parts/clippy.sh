@@ -3,6 +3,6 @@
 source .ci/lib/common.sh
 
 cargo fmt --all --check
-workspace=(--locked --workspace --features evenkeel-released/openapi)
+workspace=(--locked --workspace --features evenkeel/openapi)
 cargo clippy "${workspace[@]}" --all-targets -- -D warnings
 cargo clippy "${workspace[@]}" --test '*' -- -D warnings

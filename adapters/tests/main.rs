@@ -25,7 +25,6 @@ mod metadata_on_fake;
 mod node_autoscalers;
 mod nodes_on_fake;
 mod numbered_pods;
-mod old_names;
 mod on_fake;
 mod owner_on_fake;
 mod pool;
