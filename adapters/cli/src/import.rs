@@ -63,7 +63,7 @@ fn read(path: &Path) -> Result<(String, String), CliError> {
         let mut bytes = Vec::new();
         let read = io::stdin().read_to_end(&mut bytes);
         read.map_err(|error| format!("cannot read {name}: {error}"))?;
-        return Ok((name.to_owned(), file::decoded(bytes, name)?));
+        return Ok((name.to_owned(), file::decoded(&bytes, name)?));
     }
     Ok((path.display().to_string(), file::text(path)?))
 }

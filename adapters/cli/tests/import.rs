@@ -416,7 +416,7 @@ fn input_without_executors_is_rejected_with_its_kind() {
         ("hello\n", "error: standard input: found no Spark settings"),
         (
             "{\\rtf1 spark.executor.cores 2}",
-            "error: standard input: the file is rich text",
+            "error: standard input:1:1: the file is rich text",
         ),
     ] {
         let (status, _, err) = import(text);

@@ -1,36 +1,45 @@
 //! Records the library's metrics and renders them in the Prometheus text format.
+//!
+//! This module combines the registry and the formatter that `PrometheusRecorder` is made of. That
+//! recorder cannot remove a series, which the operator must do when a Fleet is deleted.
 
-use metrics::{Counter, Gauge, Histogram, Key, KeyName, Metadata, Recorder, SharedString, Unit};
+use evenkeel_port::util::lock;
+use metrics::{
+    Counter, Gauge, Histogram, Key, KeyName, Label, Metadata, Recorder, SharedString, Unit,
+};
+use metrics_exporter_prometheus::{
+    LabelSet,
+    formatting::{write_help_line, write_metric_line, write_type_line},
+};
+use metrics_util::registry::{AtomicStorage, Registry};
 use std::{
     collections::BTreeMap,
-    fmt::Write,
-    sync::{
-        Arc, Mutex, MutexGuard, OnceLock, PoisonError,
-        atomic::{AtomicU64, Ordering},
-    },
+    fmt::Display,
+    sync::{Arc, Mutex, OnceLock, atomic::Ordering},
 };
 
 /// A registry of all metrics recorded so far. Clones share the same registry.
-#[derive(Clone, Default)]
-pub struct Metrics(Arc<Mutex<BTreeMap<String, Family>>>);
-
-/// All time series with the same metric name.
-#[derive(Default)]
-struct Family {
-    help: String,
-    /// Whether the metric is a gauge, whose values hold the bits of an `f64`.
-    is_gauge: bool,
-    /// The values, keyed by their formatted label set.
-    series: BTreeMap<String, Arc<AtomicU64>>,
+#[derive(Clone)]
+pub struct Metrics {
+    registry: Arc<Registry<Key, AtomicStorage>>,
+    /// The help text of each metric name.
+    help: Arc<Mutex<BTreeMap<String, SharedString>>>,
 }
 
 impl Metrics {
+    fn new() -> Self {
+        Self {
+            registry: Arc::new(Registry::atomic()),
+            help: Arc::default(),
+        }
+    }
+
     /// Returns the process's registry. The first call installs it as the global recorder. If the
     /// program has installed its own, the registry stays empty.
     pub fn global() -> &'static Self {
         static GLOBAL: OnceLock<Metrics> = OnceLock::new();
         GLOBAL.get_or_init(|| {
-            let metrics = Self::default();
+            let metrics = Self::new();
             let _ = metrics::set_global_recorder(metrics.clone());
             metrics
         })
@@ -38,20 +47,27 @@ impl Metrics {
 
     /// Renders all metrics in the Prometheus text format.
     pub fn render(&self) -> String {
+        let counters = self.registry.get_counter_handles().into_iter();
+        let counters = counters.map(|(key, value)| (key, value.load(Ordering::Relaxed)));
+        let gauges = self.registry.get_gauge_handles().into_iter();
+        let gauges = gauges.map(|(key, bits)| (key, f64::from_bits(bits.load(Ordering::Relaxed))));
+        self.render_kind("counter", counters.collect())
+            + &self.render_kind("gauge", gauges.collect())
+    }
+
+    /// Renders the series of one metric type, grouped by name.
+    fn render_kind(&self, kind: &str, mut series: Vec<(Key, impl Display)>) -> String {
+        series.sort_by(|(a, _), (b, _)| a.cmp(b));
         let mut text = String::new();
-        for (name, family) in self.families().iter() {
-            if family.series.is_empty() {
-                continue;
+        for family in series.chunk_by(|(a, _), (b, _)| a.name() == b.name()) {
+            let name = family[0].0.name();
+            if let Some(help) = lock(&self.help).get(name) {
+                write_help_line(&mut text, name, None, None, help);
             }
-            let kind = if family.is_gauge { "gauge" } else { "counter" };
-            let help = family.help.replace('\\', r"\\").replace('\n', r"\n");
-            let _ = writeln!(text, "# HELP {name} {help}\n# TYPE {name} {kind}");
-            for (labels, value) in &family.series {
-                let value = value.load(Ordering::Relaxed);
-                let _ = match family.is_gauge {
-                    true => writeln!(text, "{name}{labels} {}", f64::from_bits(value)),
-                    false => writeln!(text, "{name}{labels} {value}"),
-                };
+            write_type_line(&mut text, name, None, None, kind);
+            for (key, value) in family {
+                let labels = LabelSet::from_key_and_global(key, &Default::default());
+                write_metric_line::<&str, _>(&mut text, name, None, &labels, None, value, None);
             }
             text.push('\n');
         }
@@ -60,63 +76,33 @@ impl Metrics {
 
     /// Removes all series of one of the operator's Fleets.
     pub fn remove_fleet(&self, namespace: &str, fleet: &str) {
-        let prefix = format!("{{namespace=\"{namespace}\",fleet=\"{fleet}\"");
-        for family in self.families().values_mut() {
-            family
-                .series
-                .retain(|labels, _| !labels.starts_with(&prefix));
-        }
+        let labels = [
+            Label::new("namespace", namespace.to_owned()),
+            Label::new("fleet", fleet.to_owned()),
+        ];
+        let is_other = |key: &Key| !key.labels().as_slice().starts_with(&labels);
+        self.registry.retain_counters(|key, _| is_other(key));
+        self.registry.retain_gauges(|key, _| is_other(key));
     }
-
-    fn families(&self) -> MutexGuard<'_, BTreeMap<String, Family>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn describe(&self, name: &KeyName, help: &SharedString) {
-        let mut families = self.families();
-        let family = families.entry(name.as_str().to_owned()).or_default();
-        family.help = help.to_string();
-    }
-
-    fn value(&self, key: &Key, is_gauge: bool) -> Arc<AtomicU64> {
-        let mut families = self.families();
-        let family = families.entry(key.name().to_owned()).or_default();
-        family.is_gauge = is_gauge;
-        family.series.entry(labels(key)).or_default().clone()
-    }
-}
-
-fn labels(key: &Key) -> String {
-    let mut text = String::new();
-    for label in key.labels() {
-        let value = label.value().replace('\\', r"\\");
-        let value = value.replace('"', "\\\"").replace('\n', r"\n");
-        let separator = if text.is_empty() { '{' } else { ',' };
-        let _ = write!(text, "{separator}{}=\"{value}\"", label.key());
-    }
-    if !text.is_empty() {
-        text.push('}');
-    }
-    text
 }
 
 impl Recorder for Metrics {
     fn describe_counter(&self, name: KeyName, _: Option<Unit>, help: SharedString) {
-        self.describe(&name, &help);
+        lock(&self.help).insert(name.as_str().to_owned(), help);
     }
 
-    fn describe_gauge(&self, name: KeyName, _: Option<Unit>, help: SharedString) {
-        self.describe(&name, &help);
+    fn describe_gauge(&self, name: KeyName, unit: Option<Unit>, help: SharedString) {
+        self.describe_counter(name, unit, help);
     }
 
     fn describe_histogram(&self, _: KeyName, _: Option<Unit>, _: SharedString) {}
 
     fn register_counter(&self, key: &Key, _: &Metadata<'_>) -> Counter {
-        Counter::from_arc(self.value(key, false))
+        Counter::from_arc(self.registry.get_or_create_counter(key, Arc::clone))
     }
 
     fn register_gauge(&self, key: &Key, _: &Metadata<'_>) -> Gauge {
-        Gauge::from_arc(self.value(key, true))
+        Gauge::from_arc(self.registry.get_or_create_gauge(key, Arc::clone))
     }
 
     /// The library records no histograms.
@@ -132,7 +118,7 @@ mod tests {
 
     #[test]
     fn output_is_prometheus_text_format() {
-        let metrics = Metrics::default();
+        let metrics = Metrics::new();
         with_local_recorder(&metrics, || {
             describe_gauge!("wanted", "How many\nare \\ wanted");
             describe_gauge!("never_measured", "Nothing");
@@ -143,9 +129,25 @@ mod tests {
         });
         assert_eq!(
             metrics.render(),
-            "# HELP lost_total \n# TYPE lost_total counter\nlost_total 3\n\n\
+            "# TYPE lost_total counter\nlost_total 3\n\n\
              # HELP wanted How many\\nare \\\\ wanted\n# TYPE wanted gauge\n\
-             wanted{group=\"a \\\"b\\\" \\\\\",fleet=\"demo\"} 2.5\nwanted{group=\"c\"} 3\n\n"
+             wanted{group=\"c\"} 3\nwanted{group=\"a \\\"b\\\" \\\\\",fleet=\"demo\"} 2.5\n\n"
         );
+    }
+
+    #[test]
+    fn removing_a_fleet_keeps_the_series_of_others() {
+        let metrics = Metrics::new();
+        with_local_recorder(&metrics, || {
+            for (namespace, fleet) in [("a", "one"), ("a", "one-more"), ("b", "one")] {
+                let labels = [("namespace", namespace), ("fleet", fleet), ("group", "g")];
+                counter!("started_total", &labels).increment(1);
+                gauge!("ready", &labels).set(1);
+            }
+        });
+        metrics.remove_fleet("a", "one");
+        let text = metrics.render();
+        assert_eq!(text.matches("group=").count(), 4, "{text}");
+        assert!(!text.contains(r#"namespace="a",fleet="one","#), "{text}");
     }
 }

@@ -1,8 +1,15 @@
 //! The top-level keys of a fleet file, and the validated [`FleetFile`] that is built from them.
 
 use super::{
-    check, config::ConfigKeys, error::FileError, fields, group::GroupKeys,
-    keys::with_names_as_written, node::Node, text::found, values::Duration,
+    check,
+    config::ConfigKeys,
+    error::FileError,
+    fields,
+    group::GroupKeys,
+    keys::with_names_as_written,
+    node::Node,
+    text::{expand_path, expand_path_in},
+    values::Duration,
 };
 use evenkeel_api::owner::Owner;
 use evenkeel_core::{
@@ -340,9 +347,9 @@ fn with_main_container(
 
 /// Returns the absolute path of `dir`, resolving a relative path against the directory of `file`.
 fn resolve_dir(file: &str, dir: &str) -> String {
-    let expand = |path: &str| found(path.into()).unwrap_or_else(|_| path.into());
-    let parent = expand(file).parent().map(Path::to_owned);
-    let path = parent.unwrap_or_default().join(expand(dir));
+    let file = expand_path(Path::new(file)).unwrap_or_else(|_| file.into());
+    let parent = file.parent().unwrap_or(Path::new(""));
+    let path = expand_path_in(parent, Path::new(dir)).unwrap_or_else(|_| parent.join(dir));
     let path = std::path::absolute(&path).unwrap_or(path);
     path.display().to_string()
 }

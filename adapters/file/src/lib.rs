@@ -34,7 +34,7 @@ pub use group::{
     ClaimKeys, GroupKeys, InheritEnv, MemoryStepKeys, MoreKeys, PoolSizeKeys, ResizeKeys,
     ResourceKeys, RollKeys, ShrinkKey,
 };
-pub use text::{decoded, found, text};
+pub use text::{decoded, expand_path, text};
 pub use values::{
     Amount, Bound, Bytes, Duration, Factor, MOST_EXECUTORS, OrNever, QuantityText, Share,
 };

@@ -31,7 +31,7 @@ pub fn read_text(path: &Path) -> Result<String, String> {
         let (name, mut bytes) = (input_name(path), Vec::new());
         let result = io::stdin().read_to_end(&mut bytes);
         result.map_err(|error| format!("cannot read {name}: {error}"))?;
-        file::decoded(bytes, &name).map_err(|error| error.to_string())
+        file::decoded(&bytes, &name).map_err(|error| error.to_string())
     };
     INPUT.get_or_init(read).clone()
 }

@@ -364,11 +364,11 @@ config drain_timeout: 90
 config drain_timeout: -5
     fleet.yaml:2:25: config.drain_timeout: -5 is negative; use a duration of 0 or more, such as 90s, or never
 config drain_timeout: soon
-    fleet.yaml:2:25: config.drain_timeout: "soon" is not a valid duration; use a whole number followed by ms, s, m or h, such as 90s, or never
+    fleet.yaml:2:25: config.drain_timeout: "soon" is not a valid duration; use a number followed by ms, s, m, h or d, such as 90s, or never
 config stuck_after: never
-    fleet.yaml:2:23: config.stuck_after: "never" is not a valid duration; use a whole number followed by ms, s, m or h, such as 90s
-config relist_every: 1.5h
-    fleet.yaml:2:24: config.relist_every: "1.5h" is not a valid duration; use a whole number followed by ms, s, m or h, such as 90s, or never
+    fleet.yaml:2:23: config.stuck_after: "never" is not a valid duration; use a number followed by ms, s, m, h or d, such as 90s
+config relist_every: 1,5h
+    fleet.yaml:2:24: config.relist_every: "1,5h" is not a valid duration; use a number followed by ms, s, m, h or d, such as 90s, or never
 config relist_every: 0
     fleet.yaml:2:24: config.relist_every: 0 would relist pods continuously; use a value such as 5m, or never
 config request_timeout: 0

@@ -12,7 +12,7 @@ use std::{fmt, str::FromStr};
 /// The largest allowed target, which is the number of available executor sequence numbers.
 pub const MOST_EXECUTORS: u64 = ID_PART_MAX as u64;
 
-/// A duration written as `500ms`, `90s`, `10m` or `1h`. `0` needs no unit.
+/// A duration written as `500ms`, `90s`, `1h30m` or `2d`. `0` needs no unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Duration(pub Span);
 
@@ -68,54 +68,52 @@ impl Default for Factor {
 }
 
 impl Duration {
-    const UNITS: [(u64, &str); 4] = [(3_600_000, "h"), (60_000, "m"), (1000, "s"), (1, "ms")];
-
-    /// Parses a duration such as `500ms`, `90s`, `10m` or `1h`.
+    /// Parses a duration such as `500ms`, `90s`, `1h30m` or `2d`.
     ///
     /// # Errors
     /// Returns a message with the expected format if `text` is not a valid duration.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let is_boundary = |at: &usize| {
-            let (before, after) = (text.as_bytes()[at - 1], text.as_bytes()[*at]);
-            before.is_ascii_alphabetic() && after.is_ascii_digit()
-        };
-        let mut bounds = vec![0];
-        bounds.extend((1..text.len()).filter(is_boundary).chain([text.len()]));
-        let mut parts = bounds.windows(2).map(|pair| &text[pair[0]..pair[1]]);
-        let sum = parts.try_fold(0_u64, |sum, part| {
-            let Self(span) = Self::parse_one_unit(part).ok().filter(|_| part != "0")?;
-            sum.checked_add(span.0)
-        });
-        // This gives the message that suits the text as a whole.
-        sum.map_or_else(|| Self::parse_one_unit(text), |sum| Ok(Self(Span(sum))))
-    }
-
-    fn parse_one_unit(text: &str) -> Result<Self, String> {
-        let end = text.find(|c: char| !c.is_ascii_digit());
-        let (digits, unit) = text.split_at(end.unwrap_or(text.len()));
-        let unit_millis = Self::UNITS.iter().find(|(_, name)| *name == unit);
-        match unit_millis.filter(|_| !digits.is_empty()) {
-            Some((unit_millis, _)) => {
-                let number = digits.parse::<u64>().ok();
-                let millis = number.and_then(|number| number.checked_mul(*unit_millis));
-                let millis = millis.map(|millis| Self(Span(millis)));
-                millis.ok_or_else(|| format!("{text} is too long a duration"))
+        match text.parse::<i128>() {
+            Ok(0) => return Ok(Self(Span(0))),
+            Ok(1..) => return Err(format!("{text} has no unit; write {text}s for seconds")),
+            Ok(..0) => {
+                return Err(format!(
+                    "{text} is negative; use a duration of 0 or more, such as 90s"
+                ));
             }
-            None if unit.is_empty() && digits.starts_with('0') && digits.parse() == Ok(0) => {
-                Ok(Self(Span(0)))
-            }
-            None if unit.is_empty() && !digits.is_empty() => {
-                Err(format!("{text} has no unit; write {text}s for seconds"))
-            }
-            None if parse_canonical::<i128>(text).is_some() => Err(format!(
-                "{text} is negative; use a duration of 0 or more, such as 90s"
-            )),
-            None => Err(format!(
-                "{} is not a valid duration; use a whole number followed by ms, s, m or h, such \
-                 as 90s",
-                quote(text)
-            )),
+            Err(_) => {}
         }
+        // Each term is parsed by itself, because humantime would read `1 30m` as `130m`.
+        let is_same_term = |a: &u8, b: &u8| a.is_ascii_digit() || *a == b'.' || !b.is_ascii_digit();
+        let mut terms = text.trim().as_bytes().chunk_by(is_same_term).peekable();
+        let sum = terms.peek().ok_or(INVALID_DURATION).map(|_| 0_u64);
+        let sum = terms.fold(sum, |sum, term| {
+            let millis = term_millis(&String::from_utf8_lossy(term))?;
+            sum?.checked_add(millis).ok_or(TOO_LONG)
+        });
+        sum.map(|millis| Self(Span(millis)))
+            .map_err(|problem| format!("{} {problem}", quote(text)))
+    }
+}
+
+const INVALID_DURATION: &str =
+    "is not a valid duration; use a number followed by ms, s, m, h or d, such as 90s";
+const TOO_LONG: &str = "is too long or too precise a duration; use whole milliseconds";
+
+/// Converts one number with its unit to milliseconds.
+fn term_millis(term: &str) -> Result<u64, &'static str> {
+    // humantime counts milliseconds in nanoseconds, which overflow long before a `Span` does.
+    if let Some(Ok(millis)) = term.strip_suffix("ms").map(str::parse) {
+        return Ok(millis);
+    }
+    match humantime::parse_duration(term) {
+        // humantime reads `M` as months, but people who type it mean minutes.
+        Ok(_) if term.contains('M') => Err(INVALID_DURATION),
+        Ok(duration) if duration.subsec_nanos() % 1_000_000 == 0 => {
+            duration.as_millis().try_into().map_err(|_| TOO_LONG)
+        }
+        Ok(_) | Err(humantime::DurationError::NumberOverflow) => Err(TOO_LONG),
+        Err(_) => Err(INVALID_DURATION),
     }
 }
 
@@ -427,6 +425,16 @@ mod tests {
             ("1h30m", 5_400_000),
             ("0", 0),
             ("0s", 0),
+            ("00", 0),
+            ("010s", 10_000),
+            ("30m1h", 5_400_000),
+            ("1s1s", 2000),
+            ("18446744073709551615ms", u64::MAX),
+            ("1h9223372036854775807ms", 9_223_372_036_858_375_807),
+            ("5124095576030h", 18_446_744_073_708_000_000),
+            ("2d", 172_800_000),
+            ("1.5s", 1500),
+            ("1h 30 min", 5_400_000),
         ] {
             assert_eq!(Duration::parse(text), Ok(Duration(Span(millis))), "{text}");
         }
@@ -438,10 +446,12 @@ mod tests {
             "",
             "s",
             "5",
-            "1.5s",
             "-1s",
-            "5 s",
-            "5d",
+            "5M",
+            "1,5s",
+            "1 30m",
+            "500us",
+            "18446744073709551615s1000ms",
             "1m30",
             "99999999999999999999s",
             "9999999999999999h",

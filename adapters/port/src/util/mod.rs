@@ -1,5 +1,6 @@
 //! Helpers for the crates on both sides of the port.
 
+#[cfg(feature = "encoding")]
 pub mod encoding;
 pub mod host;
 pub mod proc_stat;

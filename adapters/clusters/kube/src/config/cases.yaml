@@ -34,10 +34,10 @@ cases:
 - {case: unknown fields, cluster: "server: 'SERVER', insecure-skip-tls-verify: true, colour: red", user: "token: TOKEN, shoe: 1", more: "other: [1]", kubectl: default}
 - {case: preferences and extensions, more: "preferences: {colors: true}\nextensions: [{name: x, extension: {a: 1}}]", kubectl: default}
 - {case: an anchor, user: "token: &t TOKEN", more: "x: *t", kubectl: default}
-- {case: "a duplicate key: the last one wins", user: "token: wrong, token: TOKEN", kubectl: default}
+- {case: a duplicate key, user: "token: wrong, token: TOKEN", kubectl: default, evenkeel: "no"}
 - {case: a numeric namespace is read as a string, context: "namespace: 2024", kubectl: "no", evenkeel: "2024"}
 - {case: a number in quotes, context: 'namespace: "2024"', kubectl: "2024"}
-- {case: unused contexts without a cluster, files: {k: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}]\nusers: [{name: u, user: {token: TOKEN}}]\ncontexts: [{name: b, context: {user: u}}, {name: a, context: {cluster: c, user: u}}, {name: d}]"}, kubectl: default}
+- {case: unused contexts without a cluster, files: {k: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}]\nusers: [{name: u, user: {token: TOKEN}}]\ncontexts: [{name: b, context: {user: u}}, {name: a, context: {cluster: c, user: u}}, {name: d}]"}, kubectl: default, evenkeel: "no"}
 - {case: "duplicate context names: Evenkeel uses the first", files: {k: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}]\nusers: [{name: u, user: {token: TOKEN}}]\ncontexts: [{name: a, context: {cluster: c, user: u}}, {name: a, context: {cluster: d, user: u}}]"}, kubectl: "no", evenkeel: default}
 - {case: invalid YAML, files: {k: "clusters: ["}, kubectl: "no"}
 

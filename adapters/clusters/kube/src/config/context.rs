@@ -1,33 +1,36 @@
 //! Converts a kubeconfig context into a kube-rs `Config`.
+//!
+//! `Config::from_custom_kubeconfig` is not used, because it fails on values of `NO_PROXY` that
+//! kubectl accepts, such as a list with a trailing comma.
 
-use super::{
-    error::ConnectError,
-    file::{Cluster, Kubeconfig, User},
-};
+use super::{error::ConnectError, file};
 use crate::proxy;
 use base64::{Engine, engine::general_purpose::STANDARD};
 use http::{Uri, uri::Scheme};
 use kube::{
     Config,
-    config::{AuthInfo, AuthProviderConfig, ExecAuthCluster},
+    config::{AuthInfo, Cluster, ExecAuthCluster, Kubeconfig},
 };
 use rustls::pki_types::{CertificateDer, pem::PemObject};
-use std::{fs, path::Path};
+use std::fs;
 
 /// Builds the client config for the cluster and user of the context `name`.
-pub fn read(file: &Kubeconfig, name: &str) -> Result<Config, ConnectError> {
-    let (context, cluster) = file.find_context(name)?;
-    let user = file.user(context);
+pub fn read(kubeconfig: &Kubeconfig, name: &str) -> Result<Config, ConnectError> {
+    let (context, cluster) = file::find_context(kubeconfig, name)?;
+    let mut users = kubeconfig.auth_infos.iter();
+    let user = users.find(|entry| Some(&entry.name) == context.user.as_ref());
+    let user = user.and_then(|entry| entry.auth_info.clone());
+    let mut user = user.unwrap_or_default();
     let mut config = Config::new(server_url(cluster, &user)?);
     config.proxy_url =
         proxy::proxy_for(cluster.proxy_url.as_deref(), &config.cluster_url, |name| {
             std::env::var(name).ok()
         })
         .map_err(unusable)?;
-    config.accept_invalid_certs = cluster.insecure_skip_tls_verify;
-    config.disable_compression = cluster.disable_compression;
+    config.accept_invalid_certs = cluster.insecure_skip_tls_verify == Some(true);
+    config.disable_compression = cluster.disable_compression == Some(true);
     config.tls_server_name.clone_from(&cluster.tls_server_name);
-    if let Some(namespace) = &context.namespace {
+    if let Some(namespace) = context.namespace.as_ref().filter(|name| !name.is_empty()) {
         config.default_namespace.clone_from(namespace);
     }
     // Like kubectl, don't send credentials over plain HTTP unless that scheme was given explicitly.
@@ -38,44 +41,36 @@ pub fn read(file: &Kubeconfig, name: &str) -> Result<Config, ConnectError> {
     if scheme_is_inferred && config.cluster_url.scheme() == Some(&Scheme::HTTP) {
         return Ok(config);
     }
-    // Inline data takes precedence over a file.
-    let data = cluster.certificate_authority_data.as_deref();
-    let from_file = cluster.certificate_authority.as_deref();
-    let what = "the cluster's certificate authority";
-    let authority = match cluster.insecure_skip_tls_verify {
-        true => None,
-        false => inline_or_file(what, data, from_file)?,
-    };
-    if let Some(authority) = &authority {
-        let certificates = CertificateDer::pem_slice_iter(authority);
-        let certificates =
-            certificates.map(|certificate| certificate.map(|certificate| certificate.to_vec()));
-        let certificates: Vec<_> = Result::from_iter(certificates).unwrap_or_default();
-        if certificates.is_empty() {
-            return Err(unusable(format!("{what} contains no PEM certificate")));
-        }
-        config.root_cert = Some(certificates);
-        // The client rereads this file every minute, as it does in a pod.
-        config.root_cert_file = from_file.filter(|_| data.is_none()).map(Into::into);
+    let mut cluster = cluster.clone();
+    if config.accept_invalid_certs {
+        cluster.certificate_authority = None;
+        cluster.certificate_authority_data = None;
     }
-    config.auth_info = auth_info(user, || ExecAuthCluster {
-        server: cluster.server.clone(),
-        insecure_skip_tls_verify: Some(true).filter(|_| cluster.insecure_skip_tls_verify),
-        certificate_authority_data: authority.clone(),
-        proxy_url: cluster.proxy_url.clone(),
-        tls_server_name: cluster.tls_server_name.clone(),
-        config: cluster.exec_extension().cloned(),
-    })?;
+    // This conversion loads the certificate authority. Inline data takes precedence over a file.
+    let info = ExecAuthCluster::try_from(&cluster).map_err(|error| unusable(error.to_string()))?;
+    if let Some(authority) = &info.certificate_authority_data {
+        config.root_cert = Some(certificates(authority)?);
+        // The client rereads this file every minute, as it does in a pod.
+        let is_inline = cluster.certificate_authority_data.is_some();
+        let file = cluster.certificate_authority.filter(|_| !is_inline);
+        config.root_cert_file = file.map(Into::into);
+    }
+    if let Some(plugin) = &mut user.exec {
+        plugin.cluster = plugin.provide_cluster_info.then_some(info);
+    }
+    load_client_certificate(&mut user)?;
+    load_token_file(&mut user);
+    config.auth_info = user;
     Ok(config)
 }
 
 /// Returns the server's URL. Like kubectl, defaults a missing scheme to HTTPS if any server or
 /// client certificate option is set, and to HTTP otherwise.
-fn server_url(cluster: &Cluster, user: &User) -> Result<Uri, ConnectError> {
+fn server_url(cluster: &Cluster, user: &AuthInfo) -> Result<Uri, ConnectError> {
     let server = cluster.server.as_deref();
     let server = server.ok_or_else(|| unusable("the cluster has no server"))?;
     let has_scheme = server.contains("://");
-    let secure = cluster.insecure_skip_tls_verify
+    let secure = cluster.insecure_skip_tls_verify == Some(true)
         || cluster.certificate_authority.is_some()
         || cluster.certificate_authority_data.is_some()
         || user.client_certificate.is_some()
@@ -96,91 +91,46 @@ fn server_url(cluster: &Cluster, user: &User) -> Result<Uri, ConnectError> {
     url.filter(is_valid).ok_or_else(|| unusable(what))
 }
 
-fn auth_info(
-    user: User,
-    cluster: impl FnOnce() -> ExecAuthCluster,
-) -> Result<AuthInfo, ConnectError> {
-    let data = |what, data: &Option<String>, file: &Option<_>| {
-        let bytes = inline_or_file(what, data.as_deref(), file.as_deref())?;
-        Ok(bytes.map(|bytes| STANDARD.encode(bytes)))
-    };
-    let certificate = "the user's client certificate";
-    let certificate = data(
-        certificate,
-        &user.client_certificate_data,
-        &user.client_certificate,
-    )?;
-    let key = match &certificate {
-        Some(_) => data(
-            "the user's client key",
-            &user.client_key_data,
-            &user.client_key,
-        )?,
-        None => None,
-    };
-    if certificate.is_some() && key.is_none() {
-        return Err(unusable(
-            "the user has a client certificate but no client key",
-        ));
-    }
-    let exec = match user.exec {
-        Some(plugin) => {
-            let cluster_info = plugin.provide_cluster_info.then(cluster);
-            let mut exec = plugin.into_exec_config()?;
-            exec.cluster = cluster_info;
-            Some(exec)
-        }
-        None => None,
-    };
-    // The token file takes precedence. Read it here, because kube keeps the trailing newline and
-    // ignores the file if an inline token is also set.
-    let from_file = user.token_file.as_ref();
-    let from_file = from_file.and_then(|path| fs::read_to_string(path).ok());
-    let from_file = from_file.map(|text| text.trim().to_owned());
-    let token = from_file.filter(|token| !token.is_empty()).or(user.token);
-    Ok(AuthInfo {
-        username: user.username,
-        password: user.password.map(Into::into),
-        token: token.map(Into::into),
-        token_file: user.token_file.map(|path| path.display().to_string()),
-        client_certificate_data: certificate,
-        client_key_data: key.map(Into::into),
-        impersonate: user.impersonate,
-        impersonate_uid: user.impersonate_uid,
-        impersonate_groups: user.impersonate_groups,
-        impersonate_user_extra: user.impersonate_extra,
-        auth_provider: user.auth_provider.map(|provider| AuthProviderConfig {
-            name: provider.name,
-            config: provider.config,
-            ..AuthProviderConfig::default()
-        }),
-        exec,
-        ..AuthInfo::default()
-    })
+/// Parses the PEM certificates of the cluster's certificate authority.
+fn certificates(pem: &[u8]) -> Result<Vec<Vec<u8>>, ConnectError> {
+    let parsed = CertificateDer::pem_slice_iter(pem).map(|der| der.map(|der| der.to_vec()));
+    let parsed: Option<Vec<_>> = Result::from_iter(parsed).ok();
+    let what = "the cluster's certificate authority contains no PEM certificate";
+    let parsed = parsed.filter(|all| !all.is_empty());
+    parsed.ok_or_else(|| unusable(what))
 }
 
-/// Returns the inline base64 `data`, which may contain line breaks, or else the contents of `file`.
-fn inline_or_file(
-    what: &str,
-    data: Option<&str>,
-    file: Option<&Path>,
-) -> Result<Option<Vec<u8>>, ConnectError> {
-    if let Some(data) = data {
-        let data: String = data.split_ascii_whitespace().collect();
-        let bytes = STANDARD.decode(data);
-        let bytes = bytes.map_err(|_| unusable(format!("{what} is not valid base64")))?;
-        return Ok(Some(bytes));
-    }
-    let read = |file: &Path| {
-        let unreadable = |error| {
-            unusable(format!(
-                "cannot read {what} from {}: {error}",
-                file.display()
-            ))
-        };
-        fs::read(file).map_err(unreadable)
+/// Replaces the files of the client certificate and key with their contents, so that a reload
+/// detects their rotation.
+fn load_client_certificate(user: &mut AuthInfo) -> Result<(), ConnectError> {
+    let read = |what: &str, path: String| match fs::read(&path) {
+        Ok(bytes) => Ok(STANDARD.encode(bytes)),
+        Err(error) => Err(unusable(format!(
+            "cannot read the user's client {what} from {path}: {error}"
+        ))),
     };
-    file.map(read).transpose()
+    let (certificate, key) = (user.client_certificate.take(), user.client_key.take());
+    if let Some(path) = certificate.filter(|_| user.client_certificate_data.is_none()) {
+        user.client_certificate_data = Some(read("certificate", path)?);
+    }
+    if user.client_certificate_data.is_none() {
+        // kubectl ignores a key without a certificate.
+        user.client_key_data = None;
+    } else if user.client_key_data.is_none() {
+        let what = "the user has a client certificate but no client key";
+        user.client_key_data = Some(read("key", key.ok_or_else(|| unusable(what))?)?.into());
+    }
+    Ok(())
+}
+
+/// Replaces the inline token with the contents of the token file, which takes precedence in kubectl.
+/// kube would prefer the inline token, and would keep the file's trailing newline.
+fn load_token_file(user: &mut AuthInfo) {
+    let path = user.token_file.as_ref();
+    let text = path.and_then(|path| fs::read_to_string(path).ok());
+    if let Some(token) = text.as_deref().map(str::trim).filter(|it| !it.is_empty()) {
+        user.token = Some(token.into());
+    }
 }
 
 fn unusable(what: impl Into<String>) -> ConnectError {

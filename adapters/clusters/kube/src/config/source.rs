@@ -1,8 +1,8 @@
 //! Selects the source of the cluster config: a context in kubeconfig files, or the pod's service
 //! account.
 
-use super::{KubeOptions, context, error::ConnectError, file::Kubeconfig};
-use kube::Config;
+use super::{KubeOptions, context, error::ConnectError, file};
+use kube::{Config, config::Kubeconfig};
 use std::{
     ffi::OsString,
     path::{Path, PathBuf},
@@ -99,7 +99,7 @@ impl ConfigSource {
     }
 
     fn read_files(&mut self) -> Result<Config, ConnectError> {
-        let kubeconfig = Kubeconfig::read(&self.files)?;
+        let kubeconfig = file::read(&self.files)?;
         self.find_context(&kubeconfig);
         let name = self.context.as_deref().ok_or(ConnectError::NoContext)?;
         context::read(&kubeconfig, name)
@@ -108,13 +108,13 @@ impl ConfigSource {
     /// Selects the context that was used before, even if it has been renamed.
     fn find_context(&mut self, kubeconfig: &Kubeconfig) {
         let server_and_user_of = |name: &String| {
-            let (context, cluster) = kubeconfig.find_context(name).ok()?;
+            let (context, cluster) = file::find_context(kubeconfig, name).ok()?;
             Some((cluster.server.clone()?, context.user.clone()))
         };
         let previous = self.server_and_user.take();
         let name = self.context.take();
         let name = name.or_else(|| kubeconfig.current_context.clone());
-        let mut names = kubeconfig.context_names();
+        let mut names = kubeconfig.contexts.iter().map(|entry| &entry.name);
         self.context = match names
             .clone()
             .any(|candidate| Some(candidate) == name.as_ref())

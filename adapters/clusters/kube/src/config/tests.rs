@@ -162,6 +162,27 @@ fn errors_name_the_cause_without_leaking_secrets() {
     );
 }
 
+#[test]
+fn invalid_files_are_reported_with_line_and_cause() {
+    let (dir, path) = temp_kubeconfig(FILE);
+    let env = env_outside_cluster(Some(&path), dir.path());
+    let duplicate = FILE.replace("token: very-secret", "token: very-secret, token: b");
+    let incomplete = FILE.replace("cluster: nowhere, ", "");
+    for (bytes, expected) in [
+        (duplicate.as_bytes(), "(line 8): duplicate key"),
+        (incomplete.as_bytes(), "(line 12): missing key cluster"),
+        (b"kind: Config\n# gr\xfcn\n", "line 2: invalid byte"),
+        (b"\xff\xfea\0b", "line 1: invalid byte"),
+    ] {
+        std::fs::write(&path, bytes).expect("written");
+        let error = read(&KubeOptions::default(), &env).expect_err("invalid");
+        let message = error.to_string();
+        assert!(message.contains(&*path.to_string_lossy()), "{message}");
+        assert!(message.contains(expected), "{message}");
+        assert!(!message.contains("secret"), "{message}");
+    }
+}
+
 #[tokio::test]
 async fn rotated_certificate_changes_the_config() {
     let (dir, path) = temp_kubeconfig(
