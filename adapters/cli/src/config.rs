@@ -16,7 +16,7 @@ pub fn config(args: &ConfigArgs) -> Result<Exit, CliError> {
 }
 
 fn print_all(format: ConfigFormat) -> Exit {
-    let all: Vec<&Key> = keys::all().collect();
+    let all: Vec<&Key> = keys::listed().collect();
     print::text(&match format {
         ConfigFormat::Text => keys::text(&all),
         ConfigFormat::Yaml => keys::skeleton(),
@@ -30,7 +30,7 @@ fn print_key(name: &str, format: ConfigFormat) -> Result<Exit, CliError> {
     let found = keys::find(name);
     if found.is_empty() {
         let similar = keys::nearest(name);
-        let similar: Vec<_> = similar.iter().map(|key| key.standard_path()).collect();
+        let similar: Vec<_> = similar.iter().map(|key| key.path).collect();
         let hint = match similar.as_slice() {
             [] => "run `evenkeel config` to list all keys".to_owned(),
             similar => format!("did you mean {}?", similar.join(" or ")),

@@ -18,7 +18,7 @@ fn every_key_has_its_rule_default_and_meaning() {
     let keys: Vec<Value> = serde_json::from_str(&json).expect("an array");
     assert!(keys.len() > 80);
     let key = |path: &str| {
-        let mut matching = keys.iter().filter(|key| key["key"] == path);
+        let mut matching = keys.iter().filter(|key| key["name"] == path);
         matching.next().unwrap_or_else(|| panic!("no {path}"))
     };
     assert_eq!(key("config.lease_duration")["default"], "15s");
@@ -33,7 +33,7 @@ fn shows_one_key_or_suggests_the_closest() {
     assert!(out.starts_with("config.backoff_first   FAIL-2\n"), "{out}");
     assert_eq!(out.lines().count(), 3);
     let (status, out, _) = config(&["groups.small.roll", "--format", "json"]);
-    assert_eq!((status, out.matches("\"key\"").count()), (0, 9));
+    assert_eq!((status, out.matches("\"name\"").count()), (0, 9));
     let (status, out, err) = config(&["config.max_failure"]);
     let expected = "error: unknown key \"config.max_failure\"; did you mean config.max_failures";
     assert_eq!((status, out.as_str()), (2, ""));

@@ -1,6 +1,6 @@
-//! Generates commands.md from the help text, and fleet-reference.md from the
-//! CustomResourceDefinition. Both are in docs/reference. Set `EVENKEEL_WRITE=1` to rewrite the pages
-//! instead of checking them.
+//! Generates commands.md from the help text, simulation.md from the key table, and
+//! fleet-reference.md from the CustomResourceDefinition. All are in docs/reference. Set
+//! `EVENKEEL_WRITE=1` to rewrite the pages instead of checking them.
 
 use crate::kit::{decode_output, evenkeel};
 use serde_json::Value;
@@ -208,6 +208,12 @@ fn field_sections(path: &str, schema: &Value) -> String {
         let _ = writeln!(table, "\nThe API server enforces this rule: {message}.");
     }
     table + &nested
+}
+
+#[test]
+fn simulation_page_is_up_to_date() {
+    let table = evenkeel::file::keys::simulation_markdown();
+    check_page("simulation.md", &format!("\n{table}"));
 }
 
 #[test]

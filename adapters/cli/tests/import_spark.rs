@@ -65,15 +65,14 @@ fn full_application_becomes_a_valid_fleet_file() {
         (&2.into(), &80.into())
     );
     assert_eq!(
-        (&group["shrink"], &group["idle_timeout"]),
+        (&group["scale_down"], &group["idle_timeout"]),
         (&"idle".into(), &"2m".into())
     );
     assert_eq!(
         group["roll"],
         serde_json::json!({"every": "1h", "policy": "lowest_id"})
     );
-    let claims =
-        serde_json::json!({"size": "100Gi", "class": "gp3", "path": "/data1", "wait": true});
+    let claims = serde_json::json!({"size": "100Gi", "storage_class": "gp3", "mount_path": "/data1", "wait": true});
     assert_eq!(group["claims"], claims);
     let spec = &group["template"]["spec"];
     let container = &spec["containers"][0];

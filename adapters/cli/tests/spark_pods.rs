@@ -61,7 +61,7 @@ fn imported_fields(fleet: &Value) -> BTreeMap<String, Value> {
         .iter()
         .position(|entry| Some(entry["name"].as_str()) == Some(main));
     let main = named.unwrap_or(0);
-    if let Some(path) = group["claims"]["path"].as_str() {
+    if let Some(path) = group["claims"]["mount_path"].as_str() {
         let mounts = &mut pod["spec"]["containers"][main]["volumeMounts"];
         let existing = mounts.as_array().cloned().unwrap_or_default();
         if !existing

@@ -28,10 +28,10 @@ keys! {
         /// registered and are not drained.
         engine: EngineMode => engine | "FAIL-2, SHRINK-2" | "`registering` or `none`" | "`registering`" | "none",
         /// How creates are throttled: by API server responses, or at a fixed rate.
-        ramp: RampKey => growing.ramp | "GROW-4" | "`governed`, or a map `{fixed: {size, every}}`" | "`governed`" | "{fixed: {size: 5, every: 1s}}",
+        ramp: RampKey => growing.ramp | "GROW-4" | "`adaptive`, or a map `{fixed: {size, every}}`" | "`adaptive`" | "{fixed: {size: 5, every: 1s}}",
         /// Maximum creates in flight. Other writes have an equal limit.
-        #[serde(rename = "max_concurrent_creates", alias = "max_in_flight", deserialize_with = "at_least_one")]
-        max_in_flight: u32 => growing.max_in_flight | "GROW-4" | "a whole number, at least 1" | "`128`" | "64",
+        #[serde(alias = "max_in_flight", deserialize_with = "at_least_one")]
+        max_concurrent_creates: u32 => growing.max_in_flight | "GROW-4" | "a whole number, at least 1" | "`128`" | "64",
         /// Timeout of each API request.
         request_timeout: Duration => growing.request_timeout | "GROW-4" | "a duration, not 0" | "`30s`" | "20s",
         /// Maximum delay before a failed request or watch is retried. A Retry-After header takes
@@ -51,12 +51,12 @@ keys! {
         /// with `engine: none`.
         register_timeout: OrNever => growing.register_timeout | "GROW-6" | "a duration, not 0, or `never`" | "`10m`" | "5m",
         /// An image pull or container creation error lasting this long is a startup failure.
-        #[serde(rename = "container_error_timeout", alias = "image_pull_patience")]
-        image_pull_patience: OrNever => growing.image_pull_patience | "GROW-6" | "OR_NEVER" | "`2m`" | "5m",
+        #[serde(alias = "image_pull_patience")]
+        container_error_timeout: OrNever => growing.image_pull_patience | "GROW-6" | "OR_NEVER" | "`2m`" | "5m",
         /// Whether `container_error_timeout` also applies to InvalidImageName and ErrImageNeverPull.
         tolerate_invalid_images: bool => growing.tolerate_invalid_images | "GROW-6" | "SWITCH" | "`false`" | "true",
-        /// Excludes nodes on which executors keep failing.
-        avoid_nodes: AvoidNodesKey => growing.avoid_nodes | "GROW-7" | "a map, or `never`" | "" | "",
+        /// `never` lets executors start on nodes where others keep failing.
+        avoid_nodes: AvoidNodesKey => growing.avoid_nodes | "GROW-7" | "`never`" | "such nodes are avoided" | "never",
         /// Node exclusions are lifted once they have left a pod unschedulable for this long.
         avoided_node_timeout: OrNever => growing.avoided_node_timeout | "GROW-7" | "OR_NEVER" | "`5s`" | "3m",
         /// Exit codes that mean the application's own error, and don't count against a node.
@@ -83,8 +83,8 @@ keys! {
         /// A pod that exceeds its grace period by this long is reported lost.
         overdue_after: Duration => ending.overdue_after | "END-1" | "DURATION" | "`60s`" | "30s",
         /// A registered executor whose pod doesn't appear within this time is lost.
-        #[serde(rename = "missing_pod_timeout", alias = "missing_tolerance")]
-        missing_tolerance: Duration => ending.missing_tolerance | "END-3" | "DURATION" | "`30s`" | "1m",
+        #[serde(alias = "missing_tolerance")]
+        missing_pod_timeout: Duration => ending.missing_tolerance | "END-3" | "DURATION" | "`30s`" | "1m",
         /// Failures allowed within `failure_window` before `on_max_failures` applies.
         #[serde(deserialize_with = "number")]
         max_failures: Option<u64> => failing.max_failures | "FAIL-1" | "NUMBER" | "max(3, 2 × the sum of the groups' `maximum`)" | "100",
@@ -123,8 +123,8 @@ keys! {
         /// Total cost, based on `price`, after which creates stop.
         max_cost: Amount => costs.max_cost | "COST" | "a number, or `none`" | "`none`" | "50",
         /// A watch without events for this long is restarted.
-        #[serde(rename = "watch_idle_timeout", alias = "watch_silence")]
-        watch_silence: Duration => seeing.watch_silence | "SEE-4" | "a duration, not 0; under 75s, healthy watches restart too" | "`90s`" | "2m",
+        #[serde(alias = "watch_silence")]
+        watch_idle_timeout: Duration => seeing.watch_silence | "SEE-4" | "a duration, not 0; under 75s, healthy watches restart too" | "`90s`" | "2m",
         /// How often pods are relisted, in case an event was lost. Deleted pods' ids are kept until
         /// then.
         relist_every: OrNever => seeing.relist_every | "SEE-4" | "a duration, not 0, or `never`" | "`5m`" | "10m",
@@ -194,8 +194,8 @@ pub enum RampKey {
     /// An adaptive concurrency limit that grows with each success and halves when the API server is
     /// overloaded or fails.
     #[default]
-    #[serde(rename = "adaptive", alias = "governed")]
-    Governed,
+    #[serde(alias = "governed")]
+    Adaptive,
     /// At most `size` creates per group in each interval of `every`.
     Fixed(FixedRamp),
 }
@@ -214,7 +214,7 @@ pub struct FixedRamp {
 impl From<Ramp> for RampKey {
     fn from(ramp: Ramp) -> Self {
         match ramp {
-            Ramp::Governed => Self::Governed,
+            Ramp::Governed => Self::Adaptive,
             Ramp::Fixed { size, every } => Self::Fixed(FixedRamp {
                 size,
                 every: Duration(every),
@@ -226,7 +226,7 @@ impl From<Ramp> for RampKey {
 impl From<RampKey> for Ramp {
     fn from(key: RampKey) -> Self {
         match key {
-            RampKey::Governed => Self::Governed,
+            RampKey::Adaptive => Self::Governed,
             RampKey::Fixed(FixedRamp { size, every }) => Self::Fixed {
                 size,
                 every: every.0,

@@ -73,16 +73,14 @@ pub struct FleetKeys {
     /// The `simulation` key: cluster size, timing and faults for `cluster: fake`. By default, there
     /// are no faults.
     #[serde(default, rename = "simulation", alias = "weather")]
-    #[deprecated = "use `fault_profile()`"]
-    pub weather: Option<FaultProfile>,
+    pub(crate) fault_profile: Option<FaultProfile>,
 }
 
-#[allow(deprecated, reason = "the field keeps its old name")]
 impl FleetKeys {
     /// Returns the value of the `simulation` key.
     #[must_use]
     pub fn fault_profile(&self) -> Option<&FaultProfile> {
-        self.weather.as_ref()
+        self.fault_profile.as_ref()
     }
 }
 
@@ -114,8 +112,7 @@ pub struct FleetFile {
     /// The groups, by name.
     pub groups: BTreeMap<Group, GroupFile>,
     /// The simulation settings for the fake cluster.
-    #[deprecated = "use `fault_profile()`"]
-    pub weather: Option<FaultProfile>,
+    pub(crate) fault_profile: Option<FaultProfile>,
     /// Warnings about settings that are valid but probably unintended.
     pub warnings: Vec<FileError>,
 }
@@ -124,8 +121,7 @@ pub struct FleetFile {
 #[derive(Clone, Debug, PartialEq)]
 pub struct GroupFile {
     /// The group's desired state: its target, maximum and template hash.
-    #[deprecated = "use `desired()`"]
-    pub wish: DesiredGroup,
+    desired: DesiredGroup,
     /// The template of the group's pods.
     pub template: PodTemplate,
     /// The templates to try, in order, when pods of `template` cannot be scheduled (NEXT).
@@ -134,32 +130,29 @@ pub struct GroupFile {
     pub claim_path: Option<String>,
 }
 
-#[allow(deprecated, reason = "the field keeps its old name")]
 impl GroupFile {
     /// Returns the group's desired state: its target, maximum and template hash.
     #[must_use]
     pub fn desired(&self) -> &DesiredGroup {
-        &self.wish
+        &self.desired
     }
 
     /// Returns a mutable reference to the group's [desired state](Self::desired).
     pub fn desired_mut(&mut self) -> &mut DesiredGroup {
-        &mut self.wish
+        &mut self.desired
     }
 }
 
 impl FleetFile {
     /// Returns the value of the `simulation` key, which configures the fake cluster.
-    #[allow(deprecated, reason = "the field keeps its old name")]
     #[must_use]
     pub fn fault_profile(&self) -> Option<&FaultProfile> {
-        self.weather.as_ref()
+        self.fault_profile.as_ref()
     }
 
     /// Returns a mutable reference to the [fault profile](Self::fault_profile).
-    #[allow(deprecated, reason = "the field keeps its old name")]
     pub fn fault_profile_mut(&mut self) -> &mut Option<FaultProfile> {
-        &mut self.weather
+        &mut self.fault_profile
     }
 
     /// Returns the desired state of every group.
@@ -261,7 +254,10 @@ pub(super) fn validate(
             group_config.fallbacks =
                 group_keys.fallbacks_of(fallbacks.iter().map(PodTemplate::hash));
         }
-        let claim_path = group_keys.claims.as_ref().map(|claims| claims.path.clone());
+        let claim_path = group_keys
+            .claims
+            .as_ref()
+            .map(|claims| claims.mount_path.clone());
         if let Some(path) = &claim_path {
             let warning = check::fs_group_warning(templates(), &at);
             diagnostics.warnings.extend(warning);
@@ -274,8 +270,7 @@ pub(super) fn validate(
         groups.insert(
             group.clone(),
             GroupFile {
-                #[allow(deprecated, reason = "the field keeps its old name")]
-                wish: desired,
+                desired,
                 template,
                 fallbacks,
                 claim_path,
@@ -295,8 +290,7 @@ pub(super) fn validate(
         lease: keys.config.lease,
         owner: keys.config.owner,
         groups,
-        #[allow(deprecated, reason = "the field keeps its old name")]
-        weather: keys.weather,
+        fault_profile: keys.fault_profile,
         warnings: diagnostics
             .warnings
             .into_iter()

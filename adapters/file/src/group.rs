@@ -5,8 +5,8 @@ use super::{
     fallback::FallbackKeys,
     keys::keys,
     values::{
-        Amount, Bound, Bytes, Duration, Factor, OrNever, QuantityText, at_least_one, count, number,
-        target, tasks,
+        Amount, Bound, Bytes, Duration, Factor, IdleTimeout, OrNever, QuantityText, at_least_one,
+        count, number, target, tasks,
     },
 };
 use evenkeel_api::labels;
@@ -44,18 +44,18 @@ keys! {
         replace: Replace => replace | "GROW-1" | "`at_once` or `after_termination`" | "`at_once`" | "after_termination",
         /// `manual`: only the engine removes running executors, except in pools and self-reporting
         /// groups. `idle`: lowering the target also removes idle ones.
-        #[serde(rename = "scale_down", alias = "shrink")]
-        shrink: ShrinkKey | "SHRINK-2" | "`asked` or `idle`" | "`asked`" | "idle",
-        /// With `scale_down: idle`, the idle time before removal.
-        idle_timeout: Option<Duration> | "SHRINK-2" | "DURATION" | "implied `60s`" | "5m",
-        /// Whether a timeout that is derived from the executors' startup time replaces
-        /// `idle_timeout`.
-        auto_idle_timeout: bool => auto_idle_timeout | "SHRINK-2" | "SWITCH" | "`false`" | "true",
+        #[serde(alias = "shrink")]
+        scale_down: ScaleDown | "SHRINK-2" | "`manual` or `idle`" | "`manual`" | "idle",
+        /// With `scale_down: idle`, the idle time before removal. `auto` derives it from the
+        /// executors' startup time.
+        idle_timeout: Option<IdleTimeout> | "SHRINK-2" | "a duration, or `auto`" | "implied `60s`" | "5m",
+        /// Like `idle_timeout: auto`, but `idle_timeout` applies until a startup time is known.
+        auto_idle_timeout: bool | "SHRINK-2" | "SWITCH" | "`false`" | "true",
         /// Whether `scale_down: idle` prefers executors that empty a node, and keeps the last one.
         consolidate: bool => consolidate | "SHRINK-2" | "SWITCH" | "`false`" | "true",
         /// Whether executors are replaced ahead of an announced disruption.
-        #[serde(rename = "replace_before_disruption", alias = "before_loss")]
-        before_loss: bool => before_loss | "SPOT" | "SWITCH" | "`true`" | "false",
+        #[serde(alias = "before_loss")]
+        replace_before_disruption: bool => before_loss | "SPOT" | "SWITCH" | "`true`" | "false",
         /// Rolling replacement of running executors.
         roll: RollKeys | "ROLL" | "a map" | "" | "",
         /// A persistent volume claim for each executor.
@@ -209,8 +209,8 @@ keys! {
         /// Interval between replacements, even if the template is unchanged.
         every: OrNever => every | "ROLL" | "a duration, not 0, or `never`" | "`never`" | "24h",
         /// Maximum executors above the target. 0 requires `max_unavailable`.
-        #[serde(rename = "max_surge", alias = "at_once", deserialize_with = "count")]
-        at_once: u32 => at_once | "ROLL" | "a whole number" | "`1`" | "2",
+        #[serde(alias = "at_once", deserialize_with = "count")]
+        max_surge: u32 => at_once | "ROLL" | "a whole number" | "`1`" | "2",
         /// Maximum executors below the target, for groups without spare quota or capacity.
         #[serde(deserialize_with = "count")]
         max_unavailable: u32 => max_unavailable | "ROLL" | "a whole number" | "`0`" | "1",
@@ -239,12 +239,12 @@ pub struct ClaimKeys {
     /// The requested storage size.
     pub size: Bytes,
     /// The storage class. Defaults to the cluster's default class.
-    #[serde(default, rename = "storage_class", alias = "class")]
-    pub class: Option<String>,
+    #[serde(default, alias = "class")]
+    pub storage_class: Option<String>,
     /// The mount path in the main container, unless the template mounts the volume `evenkeel-claim`
     /// itself. Defaults to `/data`.
-    #[serde(default = "default_mount_path", rename = "mount_path", alias = "path")]
-    pub path: String,
+    #[serde(default = "default_mount_path", alias = "path")]
+    pub mount_path: String,
     /// Whether a free claim is reused instead of deleted. Defaults to `true`.
     #[serde(default = "default_true")]
     pub reuse: bool,
@@ -286,7 +286,7 @@ impl ClaimKeys {
     fn config(&self) -> Claims {
         Claims {
             bytes: self.size.0,
-            class: self.class.as_deref().map(Into::into),
+            class: self.storage_class.as_deref().map(Into::into),
             reuse: self.reuse,
             wait: self.wait,
         }
@@ -425,11 +425,11 @@ impl<'de> Deserialize<'de> for InheritEnv {
 /// SHRINK-2: how running executors are removed when a group scales down.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum ShrinkKey {
+pub enum ScaleDown {
     /// Only the engine removes them, by naming each executor.
     #[default]
-    #[serde(rename = "manual", alias = "asked")]
-    Asked,
+    #[serde(alias = "asked")]
+    Manual,
     /// Lowering the target also removes idle executors.
     Idle,
 }
@@ -445,19 +445,23 @@ impl GroupKeys {
     /// [`fallbacks_of`](Self::fallbacks_of) provides.
     #[must_use]
     pub fn config(&self) -> GroupConfig {
+        let is_auto = self.auto_idle_timeout || self.idle_timeout == Some(IdleTimeout::Auto);
         GroupConfig {
-            shrink: match self.shrink {
-                ShrinkKey::Asked if self.pool || self.self_reporting => {
+            shrink: match self.scale_down {
+                ScaleDown::Manual if self.pool || self.self_reporting => {
                     Shrink::Idle { timeout: Span(0) }
                 }
-                ShrinkKey::Asked => Shrink::Asked,
-                ShrinkKey::Idle => Shrink::Idle {
-                    timeout: self.idle_timeout.map_or(Self::IDLE_TIMEOUT, |span| span.0),
+                ScaleDown::Manual => Shrink::Asked,
+                ScaleDown::Idle => Shrink::Idle {
+                    timeout: match self.idle_timeout {
+                        Some(IdleTimeout::Fixed(timeout)) => timeout,
+                        Some(IdleTimeout::Auto) | None => Self::IDLE_TIMEOUT,
+                    },
                 },
             },
             // Pools and self-reporting groups get `Shrink::Idle` without having asked for it.
-            auto_idle_timeout: self.auto_idle_timeout && self.shrink == ShrinkKey::Idle,
-            consolidate: self.consolidate && self.shrink == ShrinkKey::Idle,
+            auto_idle_timeout: is_auto && self.scale_down == ScaleDown::Idle,
+            consolidate: self.consolidate && self.scale_down == ScaleDown::Idle,
             roll: self.roll.settings(),
             claims: self.claims.as_ref().map(ClaimKeys::config),
             claim_labels: self

@@ -2,7 +2,6 @@
 //! reference and the Fleet resource's schema. `evenkeel::file` has an example.
 
 mod check;
-mod compat;
 mod config;
 mod decode;
 mod error;
@@ -14,9 +13,7 @@ mod formatting_tests;
 mod group;
 pub mod keys;
 mod node;
-#[doc(hidden)]
 pub mod running;
-#[doc(hidden)]
 pub mod stdio;
 
 #[cfg(test)]
@@ -25,18 +22,18 @@ mod text;
 mod values;
 mod whitespace;
 
-pub use compat::*;
-pub use config::{ConfigKeys, FixedRamp, MaxDeletes, OnMaxIdle, RampKey};
+pub use config::{AvoidNodesKey, ConfigKeys, FixedRamp, MaxDeletes, OnMaxIdle, RampKey};
 pub use error::{FileError, Position};
 pub use fallback::FallbackKeys;
 pub use fleet::{ClusterKind, FaultProfile, FleetFile, FleetKeys, GroupFile};
 pub use group::{
     ClaimKeys, GroupKeys, InheritEnv, MemoryStepKeys, MoreKeys, PoolSizeKeys, ResizeKeys,
-    ResourceKeys, RollKeys, ShrinkKey,
+    ResourceKeys, RollKeys, ScaleDown,
 };
 pub use text::{decoded, expand_path, text};
 pub use values::{
-    Amount, Bound, Bytes, Duration, Factor, MOST_EXECUTORS, OrNever, QuantityText, Share,
+    Amount, Bound, Bytes, Duration, Factor, IdleTimeout, MOST_EXECUTORS, OrNever, QuantityText,
+    Share,
 };
 
 use evenkeel_port::template::FieldPath;

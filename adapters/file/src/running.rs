@@ -65,8 +65,7 @@ pub fn parse_group(
             ..ConfigKeys::default()
         },
         groups: BTreeMap::from([(name.clone(), keys)]),
-        #[allow(deprecated, reason = "the field keeps its old name")]
-        weather: None,
+        fault_profile: None,
     };
     let file = fleet::validate(fleet_keys, &tree, "", None).map_err(to_message)?;
     let spec = file.spec(name);

@@ -367,8 +367,8 @@ config drain_timeout: soon
     fleet.yaml:2:25: config.drain_timeout: "soon" is not a valid duration; use a number followed by ms, s, m, h or d, such as 90s, or never
 config stuck_after: never
     fleet.yaml:2:23: config.stuck_after: "never" is not a valid duration; use a number followed by ms, s, m, h or d, such as 90s
-config relist_every: 1,5h
-    fleet.yaml:2:24: config.relist_every: "1,5h" is not a valid duration; use a number followed by ms, s, m, h or d, such as 90s, or never
+config relist_every: 1.5M
+    fleet.yaml:2:24: config.relist_every: "1.5M" is not a valid duration; use a number followed by ms, s, m, h or d, such as 90s, or never
 config relist_every: 0
     fleet.yaml:2:24: config.relist_every: 0 would relist pods continuously; use a value such as 5m, or never
 config request_timeout: 0

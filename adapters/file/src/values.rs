@@ -20,6 +20,15 @@ pub struct Duration(pub Span);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OrNever(pub Option<Span>);
 
+/// SHRINK-2: how long an executor must be idle before a lower target removes it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum IdleTimeout {
+    /// The timeout follows the executors' startup time. It is written as `auto`.
+    Auto,
+    /// The timeout is this duration.
+    Fixed(Span),
+}
+
 /// A limit: a whole number, or `none` (`None`) for no limit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Bound(pub Option<u64>);
@@ -188,14 +197,29 @@ impl<'de> Deserialize<'de> for Duration {
     }
 }
 
+/// Deserializes a duration, or `keyword` as `None`.
+fn duration_or<'de, D: Deserializer<'de>>(
+    deserializer: D,
+    keyword: &str,
+) -> Result<Option<Span>, D::Error> {
+    let parse = |text: &str| match Duration::parse(text) {
+        _ if text == keyword => Ok(None),
+        Ok(duration) => Ok(Some(duration.0)),
+        Err(message) => Err(format!("{message}, or {keyword}")),
+    };
+    let expects = format!("a duration such as 90s, or {keyword}");
+    scalar(deserializer, &expects, parse)
+}
+
 impl<'de> Deserialize<'de> for OrNever {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let parse = |text: &str| match (text, Duration::parse(text)) {
-            ("never", _) => Ok(Self(None)),
-            (_, Ok(duration)) => Ok(Self(Some(duration.0))),
-            (_, Err(message)) => Err(format!("{message}, or never")),
-        };
-        scalar(deserializer, "a duration such as 90s, or never", parse)
+        duration_or(deserializer, "never").map(Self)
+    }
+}
+
+impl<'de> Deserialize<'de> for IdleTimeout {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(duration_or(deserializer, "auto")?.map_or(Self::Auto, Self::Fixed))
     }
 }
 

@@ -23,7 +23,7 @@ const ALLOWED: [&str; 8] = [
     "groups.NAME.busy_timeout",
     "groups.NAME.max_pending",
     "groups.NAME.roll.every",
-    "groups.NAME.roll.at_once",
+    "groups.NAME.roll.max_surge",
     "groups.NAME.roll.max_unavailable",
     "groups.NAME.roll.progress_timeout",
     "config.protect_busy",
@@ -48,7 +48,7 @@ pub(super) struct Setting {
 pub(super) fn settings() -> impl Iterator<Item = Setting> {
     let allowed = keys::all().filter(|key| ALLOWED.contains(&key.path));
     allowed.map(|key| {
-        let path = key.standard_path().replace(keys::NAME, GROUP);
+        let path = key.path.replace(keys::NAME, GROUP);
         let in_file: Vec<String> = path.split('.').map(str::to_owned).collect();
         let below = &in_file[if in_file[0] == "config" { 1 } else { 2 }..];
         let in_spec = below.iter().map(|name| camel_case(name)).collect();

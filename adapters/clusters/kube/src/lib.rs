@@ -26,7 +26,7 @@ mod version;
 mod watch;
 
 pub use compat::*;
-pub use config::{ConnectError, KubeOptions, Unreachable};
+pub use config::{ConnectError, KubeOptions};
 pub use dry_run::Verdict;
 #[doc(no_inline)]
 pub use kube::Client;

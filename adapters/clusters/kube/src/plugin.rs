@@ -62,8 +62,8 @@ pub(super) async fn resolve_credentials(
     let credentials = match cached.filter(|cached| cached.plugin_key == plugin_key) {
         Some(cached) => cached,
         None => run(&exec, plugin_key).await.map_err(|why| {
-            let command = exec.command.as_deref().unwrap_or_default();
-            super::Unreachable::CredentialPlugin { command, why: &why }.into_error()
+            let command = exec.command.clone().unwrap_or_default();
+            ConnectError::CredentialPlugin { command, why }
         })?,
     };
     user.token = credentials.token.clone().map(Into::into);

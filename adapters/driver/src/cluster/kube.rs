@@ -121,7 +121,7 @@ impl<'a> Startup<'a> {
         // credential plugin and a missing cluster.
         let mut cluster = connected.map_err(|error| match error {
             ConnectError::Credentials
-            | ConnectError::Unreachable { .. }
+            | ConnectError::CredentialPlugin { .. }
             | ConnectError::NotConfigured { .. } => Error::Unreachable(error.to_string()),
             error => Error::Invalid(error.to_string()),
         })?;

@@ -30,7 +30,7 @@ pub(super) fn check_claims(claims: &ClaimKeys, path: &FieldPath, diagnostics: &m
         let message = format!("{mode:?} is not one of {}", ACCESS_MODES.join(", "));
         diagnostics.error(path.then("access_mode"), message);
     }
-    if claims.volume.is_some() && claims.path != CLAIM_PATH {
+    if claims.volume.is_some() && claims.mount_path != CLAIM_PATH {
         let message = "has no effect with volume, which the template mounts itself";
         diagnostics.warn(path.then("mount_path"), message);
     }

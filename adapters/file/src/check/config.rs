@@ -30,7 +30,7 @@ fn check_lease_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
 }
 
 fn check_watch_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
-    let idle_timeout = keys.watch_silence;
+    let idle_timeout = keys.watch_idle_timeout;
     if idle_timeout.0 > Span(0) && idle_timeout.0 < Span::seconds(75) {
         diagnostics.warn(
             config("watch_idle_timeout"),
@@ -69,7 +69,7 @@ fn check_scale_up_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     let growing = defaults::config().growing;
     let (default_error_timeout, default_pull) =
         (growing.image_pull_patience, growing.image_pull_timeout);
-    let (start, error_timeout) = (keys.start_timeout.0, keys.image_pull_patience.0);
+    let (start, error_timeout) = (keys.start_timeout.0, keys.container_error_timeout.0);
     match (start, error_timeout) {
         (Some(start), Some(_))
             if error_timeout == default_error_timeout && error_timeout > Some(start) =>
@@ -149,13 +149,13 @@ fn check_scale_up_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
         _ => {}
     }
     if let RampKey::Fixed(ramp) = keys.ramp
-        && ramp.size > keys.max_in_flight
+        && ramp.size > keys.max_concurrent_creates
     {
         let path = config("ramp").then("fixed").then("size");
         diagnostics.warn(path, format!(
             "{} exceeds max_concurrent_creates ({}), so that many creates are never in flight at \
              once; lower it or raise max_concurrent_creates",
-            ramp.size, keys.max_in_flight
+            ramp.size, keys.max_concurrent_creates
         ));
     }
 }
@@ -191,7 +191,7 @@ fn check_engine_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
         ),
         (
             "missing_pod_timeout",
-            keys.missing_tolerance.0 != default_config.ending.missing_tolerance,
+            keys.missing_pod_timeout.0 != default_config.ending.missing_tolerance,
             "because executors do not register",
         ),
     ];

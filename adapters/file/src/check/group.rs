@@ -70,12 +70,12 @@ fn check_roll(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Diagnostics
             "has no effect without roll.every; set roll.every or remove this key",
         );
     }
-    if group.target > 0 && u64::from(roll.at_once) > group.target && roll.every.0.is_some() {
+    if group.target > 0 && u64::from(roll.max_surge) > group.target && roll.every.0.is_some() {
         diagnostics.warn(
             path.then("max_surge"),
             format!(
                 "{} exceeds target ({}), so all executors are replaced at once; lower it",
-                roll.at_once, group.target
+                roll.max_surge, group.target
             ),
         );
     }

@@ -17,7 +17,7 @@ use super::{
     config::{ConfigKeys, OnMaxIdle},
     fields,
     fleet::{ClusterKind, FleetKeys},
-    group::{GroupKeys, InheritEnv, ShrinkKey},
+    group::{GroupKeys, InheritEnv, ScaleDown},
 };
 use evenkeel_api::{owner::Owner, quantity::Quantity};
 use evenkeel_core::{
@@ -261,7 +261,7 @@ fn check_scaling_keys(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Dia
         ("auto_idle_timeout", group.auto_idle_timeout),
         ("consolidate", group.consolidate),
     ] {
-        if is_set && group.shrink == ShrinkKey::Asked {
+        if is_set && group.scale_down == ScaleDown::Manual {
             diagnostics.warn(path.then(key), "has no effect without scale_down: idle");
         }
     }

@@ -16,7 +16,6 @@ const MISSPELLED: &str = "unknown pod field, so the API server will reject the p
 impl FileError {
     /// Returns whether this warning is about a misspelled pod field or a value of the wrong type.
     /// An unknown field that resembles no known one may belong to a newer Kubernetes.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_pod_mistake(&self) -> bool {
         self.what.starts_with(WRONG_TYPE) || self.what.starts_with(MISSPELLED)

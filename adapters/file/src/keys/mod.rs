@@ -1,11 +1,8 @@
 //! The table of all fleet file keys, with their descriptions, accepted values and defaults.
 //!
-//! `evenkeel config` and docs/reference/config.md are generated from this table. Most rows come from the
-//! structs that deserialize the keys. Tests check the table against those types: it lists exactly
-//! the keys they accept, with the defaults they apply.
-//!
-//! The table stores each key under its original name, which programs rely on. Output for people
-//! shows the current name.
+//! `evenkeel config` and the reference pages are generated from the [`listed`] keys. Most rows come
+//! from the structs that deserialize the keys. Tests check the table against those types: it has
+//! exactly the keys they accept, with the defaults they apply.
 
 mod define;
 mod foreign;
@@ -19,7 +16,7 @@ mod tests;
 pub(super) use define::{Row, keys};
 pub(super) use foreign::foreign_key_hint;
 pub(super) use renamed::{current_name, old_name, with_names_as_written};
-pub use show::{json, markdown, text};
+pub use show::{json, markdown, simulation_markdown, text};
 pub use skeleton::skeleton;
 
 /// The placeholder for a group's name in key paths.
@@ -28,8 +25,7 @@ pub const NAME: &str = "NAME";
 /// A key of a fleet file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Key {
-    /// The key's path, such as `config.max_pending` or `groups.NAME.roll.every`, using the original
-    /// key names. See [`Key::standard_path`] for the current names.
+    /// The key's path, such as `config.max_pending` or `groups.NAME.roll.every`.
     pub path: &'static str,
     /// The rule that the key configures, such as `GROW-2`. Empty if no rule depends on it.
     pub rule: &'static str,
@@ -59,7 +55,7 @@ pub enum Default {
 }
 
 impl Key {
-    /// Returns the last segment of the path, which is the key's original name in a file.
+    /// Returns the last segment of the path, which is the key's name in a file.
     #[must_use]
     pub fn name(&self) -> &'static str {
         self.path.rsplit('.').next().unwrap_or(self.path)
@@ -71,11 +67,9 @@ impl Key {
         self.path.rsplit_once('.').map_or("", |(parent, _)| parent)
     }
 
-    /// Returns the path with the current, preferred key names. It equals `path` unless a segment
-    /// was renamed.
-    #[must_use]
-    pub fn standard_path(&self) -> String {
-        renamed::standard_path(self.path)
+    /// Returns whether the reference and `evenkeel config` list the key.
+    fn is_listed(&self) -> bool {
+        !table::UNLISTED.contains(&self.path)
     }
 
     /// Returns the default as text: either a YAML value or a description.
@@ -94,35 +88,38 @@ pub fn all() -> impl Iterator<Item = &'static Key> {
     table::KEYS.iter()
 }
 
-/// Returns the keys that match `name`, and all keys nested below them. `name` is a full path or its
-/// last segments, with either the original or the current key names. In a full path, any group name
-/// matches `NAME`.
+/// Returns the keys that a user has a reason to change, in documentation order.
+pub fn listed() -> impl Iterator<Item = &'static Key> {
+    all().filter(|key| key.is_listed())
+}
+
+/// Returns the keys that match `name`, and the listed keys nested below them. `name` is a full path
+/// or its last segments, and may use older key names. In a full path, any group name matches `NAME`.
 #[must_use]
 pub fn find(name: &str) -> Vec<&'static Key> {
     let query: Vec<&str> = name.split('.').collect();
     let is_match = |key: &Key| {
-        let standard = key.standard_path();
-        [key.path, &standard].into_iter().any(|path| {
-            let path: Vec<&str> = path.split('.').collect();
-            let offset = path.len().checked_sub(query.len());
-            offset.is_some_and(|offset| {
-                let mut pairs = path[offset..].iter().zip(&query);
-                pairs.all(|(step, candidate)| step == candidate || offset == 0 && *step == NAME)
+        let path: Vec<&str> = key.path.split('.').collect();
+        let offset = path.len().checked_sub(query.len());
+        offset.is_some_and(|offset| {
+            path[offset..].iter().zip(&query).all(|(step, candidate)| {
+                step == candidate
+                    || old_name(step) == Some(candidate)
+                    || offset == 0 && *step == NAME
             })
         })
     };
     let matched: Vec<&Key> = all().filter(|key| is_match(key)).collect();
-    let is_within = |key: &Key, ancestor: &Key| {
-        key.path
-            .strip_prefix(ancestor.path)
-            .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+    let is_shown_with = |key: &Key, found: &Key| {
+        let rest = key.path.strip_prefix(found.path);
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.') && key.is_listed())
     };
     all()
-        .filter(|key| matched.iter().any(|ancestor| is_within(key, ancestor)))
+        .filter(|key| matched.iter().any(|found| is_shown_with(key, found)))
         .collect()
 }
 
-/// Returns up to three keys whose names are most similar to `name`, best match first.
+/// Returns up to three listed keys whose names are most similar to `name`, best match first.
 #[must_use]
 pub fn nearest(name: &str) -> Vec<&'static Key> {
     let last = |path: &str| {
@@ -143,11 +140,9 @@ pub fn nearest(name: &str) -> Vec<&'static Key> {
             distance
         }
     };
-    let key_distance =
-        |key: &Key| distance_to(last(key.path)).min(distance_to(last(&key.standard_path())));
     let max_distance = (query.len() / 2).max(1);
-    let mut candidates: Vec<_> = all()
-        .map(|key| (key_distance(key), key))
+    let mut candidates: Vec<_> = listed()
+        .map(|key| (distance_to(last(key.path)), key))
         .filter(|(distance, _)| *distance <= max_distance)
         .collect();
     candidates.sort_by_key(|(distance, _)| *distance);

@@ -1,8 +1,7 @@
 //! Renders the key table as text, Markdown and JSON.
 
 use super::{
-    Default, Key, all,
-    renamed::{self, with_current_values},
+    Default, Key, listed, renamed,
     table::{DURATION, QUANTITY},
 };
 use serde_json::{Value, json};
@@ -23,15 +22,9 @@ pub fn text(keys: &[&Key]) -> String {
         };
         let default = match key.default {
             Default::Required => "required".to_owned(),
-            _ => format!(
-                "default: {}",
-                strip_backticks(&with_current_values(key.default_text()))
-            ),
+            _ => format!("default: {}", strip_backticks(key.default_text())),
         };
-        let (path, takes) = (
-            key.standard_path(),
-            strip_backticks(&with_current_values(key.takes)),
-        );
+        let (path, takes) = (key.path, strip_backticks(key.takes));
         let meaning = strip_backticks(key.meaning);
         let _ = writeln!(out, "{path}{rule}\n    {takes}; {default}\n    {meaning}");
     }
@@ -48,8 +41,7 @@ pub(super) fn strip_backticks(text: &str) -> String {
 pub fn json(keys: &[&Key]) -> Value {
     let object = |key: &&Key| {
         json!({
-            "key": key.path,
-            "name": key.standard_path(),
+            "name": key.path,
             "rule": key.rule,
             "takes": strip_backticks(key.takes),
             "default": strip_backticks(key.default_text()),
@@ -72,44 +64,53 @@ fn short_type(takes: &str) -> &str {
     takes.strip_prefix("a ").unwrap_or(takes)
 }
 
+/// Renders the listed keys whose paths start with `prefix` as a Markdown table. An empty `prefix`
+/// selects the top-level keys.
+fn table(prefix: &str) -> String {
+    let mut out = String::from(
+        "| key | rule | takes | default | meaning |\n| --- | --- | --- | --- | --- |\n",
+    );
+    let is_selected = |key: &&Key| match prefix {
+        "" => !key.path.contains('.'),
+        prefix => key.path.starts_with(prefix),
+    };
+    for key in listed().filter(is_selected) {
+        let default = match key.default {
+            Default::Value(text) | Default::Implied(text) => format!("`{text}`"),
+            Default::Required => "required".to_owned(),
+            _ => key.default_text().to_owned(),
+        };
+        let (path, rule, takes) = (key.path, key.rule, short_type(key.takes));
+        let meaning = key.meaning;
+        let _ = writeln!(
+            out,
+            "| `{path}` | {rule} | {takes} | {default} | {meaning} |"
+        );
+    }
+    out
+}
+
+/// Renders the table of docs/reference/simulation.md.
+#[must_use]
+pub fn simulation_markdown() -> String {
+    table("simulation.")
+}
+
 /// Renders the page docs/reference/config.md.
 #[must_use]
 pub fn markdown() -> String {
     let mut out = String::from(HEADER);
-    let sections = [
+    for (title, prefix) in [
         ("The file", ""),
         ("config", "config."),
         ("A group", "groups."),
-        ("simulation", "weather."),
-    ];
-    for (title, prefix) in sections {
-        let _ = write!(out, "\n## {title}\n");
-        out.push_str(
-            "| key | rule | takes | default | meaning |\n| --- | --- | --- | --- | --- |\n",
-        );
-        let in_section = |key: &&Key| match prefix {
-            "" => !key.path.contains('.'),
-            prefix => key.path.starts_with(prefix),
-        };
-        for key in all().filter(in_section) {
-            let default = match key.default {
-                Default::Value(text) | Default::Implied(text) => format!("`{text}`"),
-                Default::Required => "required".to_owned(),
-                _ => key.default_text().to_owned(),
-            };
-            let default = with_current_values(&default);
-            let _ = writeln!(
-                out,
-                "| `{}` | {} | {} | {default} | {} |",
-                key.standard_path(),
-                key.rule,
-                with_current_values(short_type(key.takes)),
-                key.meaning
-            );
-        }
+    ] {
+        let _ = write!(out, "\n## {title}\n{}", table(prefix));
     }
     out.push_str(OLDER_NAMES_HEADER);
-    for (old, new) in renamed::all() {
+    let is_listed = |(path, _): &(&str, &str)| listed().any(|key| key.path == *path);
+    let keys = renamed::KEYS.into_iter().filter(is_listed);
+    for (new, old) in keys.chain(renamed::VALUES) {
         let _ = writeln!(out, "| `{old}` | `{new}` |");
     }
     out
@@ -117,8 +118,7 @@ pub fn markdown() -> String {
 
 const OLDER_NAMES_HEADER: &str = "\
 \n## Older names
-Old names still work, unless the same map also has the new name. They appear in the output of `evenkeel import-spark` and
-`evenkeel config --format json`, whose `name` field has the new name. Rust fields keep the old names.
+A file may use an old name, unless the same map also has the new one.
 
 | old | new |
 | --- | --- |
@@ -128,9 +128,10 @@ const HEADER: &str = "\
 # The keys of a fleet file
 
 `evenkeel config KEY` explains a key, and `evenkeel config --format yaml` prints a file with all of them. The [rules](rules.md) describe what
-depends on them.
+depends on them. They also name a few internal settings that this page omits, which a file may set too. The keys of `simulation` have
+[their own page](simulation.md).
 
-- Durations are whole numbers with a unit: `500ms`, `90s`, `10m`, `1h`, `1h30m`. Quantities are as in Kubernetes: `500m`, `2`, `1Gi`.
+- Durations are numbers with a unit: `500ms`, `90s`, `10m`, `1.5h`, `1h30m`, `2d`. Quantities are as in Kubernetes: `500m`, `2`, `1Gi`.
 - 0 means immediately or none, never \"unlimited\"; where allowed, `never` disables a timeout or interval.
 - An edited file takes effect [while the fleet runs](../operating.md#change-a-running-fleet).
 - Top-level keys that begin with `x-` are ignored, so they can hold YAML anchors.

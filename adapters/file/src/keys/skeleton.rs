@@ -1,12 +1,12 @@
 //! Renders the key table as a commented fleet file to start from.
 
-use super::{Default, Key, NAME, all, renamed::with_current_values, show::strip_backticks};
+use super::{Default, Key, NAME, listed, show::strip_backticks};
 use std::fmt::Write;
 
 /// The name of the skeleton's only group.
 const GROUP: &str = "workers";
 
-/// Returns a fleet file that contains every key. Keys with a default are set to it and optional
+/// Returns a fleet file that contains every listed key. Keys with a default are set to it and optional
 /// keys without one are commented out, so the file is equivalent to a minimal one. A comment above
 /// each key gives its rule, description and accepted values.
 #[must_use]
@@ -25,7 +25,7 @@ const HEADER: &str = "\
 /// Writes the keys of the map at `parent`. `comment_depth` is the depth of the ancestor that is
 /// commented out, if any.
 fn write_keys(out: &mut String, parent: &str, depth: usize, comment_depth: Option<usize>) {
-    for key in all().filter(|key| key.parent() == parent && key.path != parent) {
+    for key in listed().filter(|key| key.parent() == parent && key.path != parent) {
         let is_leaf = !key.example.is_empty();
         // A group needs either `image` or `template`; the skeleton sets `image`.
         let active_value = match key.default {
@@ -33,7 +33,7 @@ fn write_keys(out: &mut String, parent: &str, depth: usize, comment_depth: Optio
             Default::Required => Some(key.example),
             // An empty map would parse as null, so write the map only if one of its keys has a
             // default.
-            Default::Below => all()
+            Default::Below => listed()
                 .any(|child| {
                     child.parent() == key.path && matches!(child.default, Default::Value(_))
                 })
@@ -58,13 +58,12 @@ fn write_keys(out: &mut String, parent: &str, depth: usize, comment_depth: Optio
         };
         let comment = key_comment(key, active_value.map_or("", |_| key.example));
         let _ = writeln!(out, "{margin}{prose_marker}{indent}# {comment}");
-        let path = key.standard_path();
-        let name = match path.rsplit('.').next() {
-            Some(NAME) | None => GROUP,
-            Some(name) => name,
+        let name = match key.name() {
+            NAME => GROUP,
+            name => name,
         };
         let colon = if is_leaf { ": " } else { ":" };
-        let value = with_current_values(active_value.unwrap_or(key.example));
+        let value = active_value.unwrap_or(key.example);
         let _ = writeln!(out, "{margin}{comment_marker}{indent}{name}{colon}{value}");
         if !is_leaf {
             write_keys(out, key.path, depth + 1, comment_depth);
@@ -88,6 +87,5 @@ fn key_comment(key: &Key, example: &str) -> String {
         Default::Value(_) if example.starts_with('{') => format!(" Or: {example}."),
         _ => String::new(),
     };
-    let takes = with_current_values(&format!("{takes}{default}"));
-    strip_backticks(&format!("{rule}{}{takes}", key.meaning))
+    strip_backticks(&format!("{rule}{}{takes}{default}", key.meaning))
 }

@@ -23,6 +23,37 @@ const TAKES: [(&str, &str); 10] = [
     ("PERCENT", "percent: a whole number from 0 to 100"),
 ];
 
+/// Keys that are read and honored, but that users have no reason to change.
+pub(super) const UNLISTED: [&str; 23] = [
+    // Safety constants.
+    "config.suspicious_loss",
+    "config.stuck_after",
+    "config.overdue_after",
+    "config.watch_idle_timeout",
+    "config.avoid_nodes.failures",
+    "config.avoid_nodes.window",
+    "config.avoid_nodes.duration",
+    "config.avoid_nodes.max_nodes",
+    // Retry tuning for Evenkeel's own integrations.
+    "config.api_retry_max",
+    "config.quota_retry",
+    "config.quota_retry_max",
+    "config.rejection_retries",
+    "config.backoff_after",
+    "config.backoff_window",
+    "config.relist_every",
+    "config.missing_pod_timeout",
+    "config.avoided_node_timeout",
+    // Only the Spark plugin sets these.
+    "config.max_pending_counts_queued",
+    "config.tolerate_invalid_images",
+    "groups.NAME.fallbacks_urgent_after",
+    "groups.NAME.more_memory_steps",
+    "groups.NAME.inject_env",
+    // Users write `idle_timeout: auto`.
+    "groups.NAME.auto_idle_timeout",
+];
+
 /// Rows for the keys that are not defined with the `keys!` macro, one per line.
 const TABLE: &str = r#"
 fleet | LIVE-1 | a DNS label of at most 40 characters | must be given | demo | The fleet's name, also used for its pods and Lease.
@@ -32,15 +63,15 @@ shutdown | LIVE-4 | `delete`, `drain` or `leave` | `delete` | drain | What happe
 for | | DURATION | until it is stopped | 60s | How long `evenkeel run` runs the fleet.
 config | | a map | | | The fleet's settings.
 groups | GROW-1 | a map from names to groups | must be given | | Sets of identical executors.
-weather | | a map | nothing goes wrong | | With `cluster: fake`, the cluster's size, timing and faults.
+simulation | | a map | nothing goes wrong | | With `cluster: fake`, the cluster's size, timing and faults.
 
-config.ramp.fixed | GROW-4 | a map | the governed ramp | {size: 5, every: 1s} | A fixed create rate.
+config.ramp.fixed | GROW-4 | a map | the adaptive ramp | {size: 5, every: 1s} | A fixed create rate.
 config.ramp.fixed.size | GROW-4 | a whole number, at least 1 | must be given | 5 | Creates per group and interval.
 config.ramp.fixed.every | GROW-4 | a duration, not 0 | must be given | 1s | The interval.
-config.avoid_nodes.after | GROW-7 | a whole number, at least 1 | `3` | 5 | Failed or rejected executors that exclude a node, if most other nodes have fewer than half as many.
-config.avoid_nodes.within | GROW-7 | a duration, not 0 | `10m` | 1h | Period for counting failures.
-config.avoid_nodes.lasts | GROW-7 | a duration, not 0 | `30m` | 2h | How long the node is excluded.
-config.avoid_nodes.most | GROW-7 | a whole number, at least 1 | `3` | 10 | Maximum nodes excluded at once.
+config.avoid_nodes.failures | GROW-7 | a whole number, at least 1 | `3` | 5 | Failed or rejected executors that exclude a node, if most other nodes have fewer than half as many.
+config.avoid_nodes.window | GROW-7 | a duration, not 0 | `10m` | 1h | Period for counting failures.
+config.avoid_nodes.duration | GROW-7 | a duration, not 0 | `30m` | 2h | How long the node is excluded.
+config.avoid_nodes.max_nodes | GROW-7 | a whole number, at least 1 | `3` | 10 | Maximum nodes excluded at once.
 config.max_deletes.size | SHRINK-5 | a whole number, at least 1 | must be given | 10 | Maximum deletions per period.
 config.max_deletes.every | SHRINK-5 | a duration, not 0 | must be given | 1m | The sliding period.
 config.owner.kind | LIVE-3 | TEXT | must be given | Deployment | The owner's kind.
@@ -49,8 +80,8 @@ config.owner.api_version | LIVE-3 | TEXT | known for common kinds | apps/v1 | Th
 
 groups.NAME | GROW-1 | a map | must be given | | A group. Its name has up to 63 letters, digits, `-`, `_` and `.`.
 groups.NAME.claims.size | CLAIM | a quantity above 0: `10Gi` | must be given | 10Gi | Storage size.
-groups.NAME.claims.class | CLAIM | TEXT | the cluster's default | fast | Storage class.
-groups.NAME.claims.path | CLAIM | an absolute path | `/data` | /var/spill | Mount path in the main container.
+groups.NAME.claims.storage_class | CLAIM | TEXT | the cluster's default | fast | Storage class.
+groups.NAME.claims.mount_path | CLAIM | an absolute path | `/data` | /var/spill | Mount path in the main container.
 groups.NAME.claims.reuse | CLAIM | SWITCH | `true` | false | Whether a free claim is reused instead of deleted.
 groups.NAME.claims.wait | CLAIM | SWITCH | `false` | true | Whether executors wait for a free claim once claims reach the target.
 groups.NAME.claims.keep_unusable | CLAIM | SWITCH | `false` | true | Whether free claims that are too small or of another class are kept.
@@ -72,25 +103,25 @@ groups.NAME.resources.cpu | | QUANTITY | no request | 500m | The CPU request. Sp
 groups.NAME.resources.cpu_limit | | QUANTITY | no limit | 4 | The CPU limit, for quotas that require one. Without `cpu`, it is also the request.
 groups.NAME.resources.memory | | QUANTITY | no request, no limit | 1Gi | The memory request and limit. A process tree that exceeds it is killed (`oom_killed`).
 
-weather.seed | | NUMBER | `1` | 7 | Random seed.
-weather.nodes | | NUMBER | `10` | 12 | The number of nodes.
-weather.node_cpu | | QUANTITY | `16` | 8 | CPUs per node.
-weather.node_memory | | QUANTITY | `64Gi` | 32Gi | Memory per node.
-weather.node_pods | | NUMBER | `110` | 250 | Maximum pods per node.
-weather.schedule | | DURATION | `16ms` | 1ms | Time to schedule each pod, sequentially.
-weather.start | | DURATION | `2s` | 500ms | Time from scheduled to running, ±50%.
-weather.stop | | DURATION | `1s` | 200ms | Mean time to exit after SIGTERM, capped by the grace period.
-weather.crash_rate | | RATE | `0/min` | 2/min | How often a container fails or runs out of memory, across all pods.
-weather.node_loss | | RATE | `0/min` | 1/h | How often a node is lost.
-weather.node_return | | DURATION | `2m` | 10s | Time until a lost node is replaced.
-weather.pod_gc | | DURATION | `58s` | 3s | Time until the pods of a lost node are deleted.
-weather.evictions | | RATE | `0/min` | 1/min | How often a pod is evicted, preempted or tainted.
-weather.slow_start | | PERCENT | `0` | 5 | Pods that take ten times as long to start.
-weather.pull_errors | | PERCENT | `0` | 5 | Pods whose image pull fails: half permanently, half for a few attempts.
-weather.api_errors | | PERCENT | `0` | 1 | Requests that fail, with or without effect: 500, 503, 429 or a broken connection.
-weather.api_latency | | DURATION | `5ms` | 20ms | Mean request latency.
-weather.watch_drops | | RATE | `0/min` | 1/min | How often a watch disconnects.
-weather.expiries | | RATE | `0/min` | 1/h | How often the API server discards its history and ends a watch with 410.
+simulation.seed | | NUMBER | `1` | 7 | Random seed.
+simulation.nodes | | NUMBER | `10` | 12 | The number of nodes.
+simulation.node_cpu | | QUANTITY | `16` | 8 | CPUs per node.
+simulation.node_memory | | QUANTITY | `64Gi` | 32Gi | Memory per node.
+simulation.node_pods | | NUMBER | `110` | 250 | Maximum pods per node.
+simulation.schedule | | DURATION | `16ms` | 1ms | Time to schedule each pod, sequentially.
+simulation.start | | DURATION | `2s` | 500ms | Time from scheduled to running, ±50%.
+simulation.stop | | DURATION | `1s` | 200ms | Mean time to exit after SIGTERM, capped by the grace period.
+simulation.crash_rate | | RATE | `0/min` | 2/min | How often a container fails or runs out of memory, across all pods.
+simulation.node_loss | | RATE | `0/min` | 1/h | How often a node is lost.
+simulation.node_return | | DURATION | `2m` | 10s | Time until a lost node is replaced.
+simulation.pod_gc | | DURATION | `58s` | 3s | Time until the pods of a lost node are deleted.
+simulation.evictions | | RATE | `0/min` | 1/min | How often a pod is evicted, preempted or tainted.
+simulation.slow_start | | PERCENT | `0` | 5 | Pods that take ten times as long to start.
+simulation.pull_errors | | PERCENT | `0` | 5 | Pods whose image pull fails: half permanently, half for a few attempts.
+simulation.api_errors | | PERCENT | `0` | 1 | Requests that fail, with or without effect: 500, 503, 429 or a broken connection.
+simulation.api_latency | | DURATION | `5ms` | 20ms | Mean request latency.
+simulation.watch_drops | | RATE | `0/min` | 1/min | How often a watch disconnects.
+simulation.expiries | | RATE | `0/min` | 1/h | How often the API server discards its history and ends a watch with 410.
 "#;
 
 pub(super) static KEYS: LazyLock<Vec<Key>> = LazyLock::new(|| {

@@ -55,12 +55,6 @@ fn full() -> Doc {
     doc
 }
 
-/// Returns the key's current name, as errors and the skeleton show it.
-fn standard_name(key: &Key) -> String {
-    let path = key.standard_path();
-    path.rsplit('.').next().unwrap_or(&path).to_owned()
-}
-
 /// Returns the names that the document's decode error lists after `marker`.
 fn names_in_error(doc: &Doc, marker: &str) -> Option<BTreeSet<String>> {
     let text = doc.text();
@@ -83,7 +77,7 @@ fn table_lists_exactly_the_accepted_keys() {
             .map(|key| key.path),
     );
     for map in maps {
-        if FREE_FORM_MAPS.contains(&map) || !cfg!(feature = "fake") && map == "weather" {
+        if FREE_FORM_MAPS.contains(&map) || !cfg!(feature = "fake") && map == "simulation" {
             continue;
         }
         let mut doc = full.clone();
@@ -93,11 +87,11 @@ fn table_lists_exactly_the_accepted_keys() {
         let known = known.unwrap_or_else(|| panic!("{map} accepts any key"));
         let documented: BTreeSet<String> = all()
             .filter(|key| key.parent() == map && key.path != map)
-            .map(standard_name)
+            .map(|key| key.name().to_owned())
             .collect();
         let accepted = all()
             .filter(|key| key.path == map)
-            .map(|key| renamed::with_current_values(key.takes))
+            .map(|key| key.takes)
             .collect::<String>();
         // An enum variant without its own row must appear in the accepted values of its key.
         let (missing, unexpected): (Vec<_>, Vec<_>) = (
@@ -124,7 +118,7 @@ fn table_lists_every_accepted_value() {
         let mut doc = full();
         doc.set(key.path, "Q");
         for value in names_in_error(&doc, "is not one of ").into_iter().flatten() {
-            let takes = renamed::with_current_values(key.takes);
+            let takes = key.takes;
             assert!(
                 takes.contains(&value),
                 "{} also accepts {value}, which the table does not list",
@@ -137,7 +131,7 @@ fn table_lists_every_accepted_value() {
 /// Returns whether the key is deserialized. Without the `fake` feature, the `simulation` section is
 /// not.
 fn is_read(key: &Key) -> bool {
-    cfg!(feature = "fake") || !key.path.starts_with("weather")
+    cfg!(feature = "fake") || !key.path.starts_with("simulation")
 }
 
 /// Returns the smallest file in which `key` has an effect.
@@ -164,7 +158,7 @@ fn minimal_doc(key: &Key) -> Doc {
             "groups",
             _,
             "idle_timeout" | "auto_idle_timeout" | "consolidate",
-        ] => &[("shrink", "idle")],
+        ] => &[("scale_down", "idle")],
         ["groups", _, "report_timeout" | "busy_timeout"] => &[("self_reporting", "true")],
         ["groups", _, "minimum_timeout"] => &[("minimum", "8")],
         _ => &[],
@@ -172,8 +166,8 @@ fn minimal_doc(key: &Key) -> Doc {
     for (path, value) in needs {
         doc.set(&format!("groups.NAME.{path}"), value);
     }
-    if key.path.starts_with("weather") {
-        doc.set("weather", "{}");
+    if key.path.starts_with("simulation") {
+        doc.set("simulation", "{}");
     }
     doc
 }
@@ -292,11 +286,11 @@ fn skeleton_equals_minimal_file_and_has_every_key() {
         decode::<FleetKeys>(&tree, "f").unwrap_or_else(|error| panic!("{error}\n{text}"));
     }
     assert!(blocks > 10, "{blocks}");
-    for key in all() {
+    for key in listed() {
         let above = |above: &Key| {
             key.path.starts_with(&format!("{}.", above.path)) && !above.example.is_empty()
         };
-        let documented = key.name() == NAME || text.contains(&format!("{}:", standard_name(key)));
+        let documented = key.name() == NAME || text.contains(&format!("{}:", key.name()));
         assert!(
             documented || all().any(above),
             "{} is missing from the skeleton",
@@ -317,7 +311,7 @@ fn find_matches_path_suffix_and_includes_nested_keys() {
     assert_eq!(paths("roll").len(), 9);
     assert!(paths("simulation").len() > 10);
     assert_eq!(paths("simulation"), paths("weather"));
-    assert_eq!(paths("max_surge"), ["groups.NAME.roll.at_once"]);
+    assert_eq!(paths("max_surge"), ["groups.NAME.roll.max_surge"]);
     assert_eq!(paths("roll.every"), ["groups.NAME.roll.every"]);
     assert!(paths("config.target").is_empty() && paths("small").is_empty() && paths("").is_empty());
     let near = |name: &str| nearest(name).iter().map(|key| key.path).collect::<Vec<_>>();
@@ -326,31 +320,63 @@ fn find_matches_path_suffix_and_includes_nested_keys() {
         near("max-pendings")[..2],
         ["config.max_pending", "groups.NAME.max_pending"]
     );
-    assert_eq!(near("max_in_fligt")[0], "config.max_in_flight");
-    assert_eq!(near("max_concurent_creates")[0], "config.max_in_flight");
+    assert_eq!(
+        near("max_concurent_creates")[0],
+        "config.max_concurrent_creates"
+    );
     assert!(near("failures").contains(&"config.max_failures"));
     assert!(near("qqqqqqqqqqqqqqqqqqqqq").is_empty());
 }
 
 #[test]
-fn table_and_json_keep_original_key_names() {
-    let key = |path: &str| {
-        let mut matching = all().filter(|key| key.path == path);
-        matching.next().unwrap_or_else(|| panic!("no {path}"))
-    };
-    for (old, new) in renamed::all().filter(|(old, _)| old.contains('.')) {
-        assert_eq!(key(old).standard_path(), new);
+fn older_names_are_read_like_current_ones() {
+    for (path, old) in renamed::KEYS {
+        let key = all().find(|key| key.path == path).expect(path);
+        if key.example.is_empty() {
+            continue;
+        }
+        let (mut current, mut older) = (minimal_doc(key), minimal_doc(key));
+        current.set(path, key.example);
+        older.set(&format!("{}.{old}", key.parent()), key.example);
+        assert_eq!(read(&older), read(&current), "{path}");
     }
-    assert_eq!(key("config.max_in_flight").name(), "max_in_flight");
-    assert_eq!(key("config.ramp").default, Default::Value("governed"));
-    assert_eq!(key("groups.NAME.shrink").default, Default::Value("asked"));
-    let ramp = json(&[key("config.ramp"), key("weather.seed")]);
+}
+
+#[test]
+fn unlisted_keys_are_honored_but_shown_only_by_name() {
+    let paths = |name: &str| find(name).iter().map(|key| key.path).collect::<Vec<_>>();
+    let pages = markdown() + &simulation_markdown();
+    let (skeleton, nested) = (skeleton(), [paths("config"), paths("groups")].concat());
+    for path in table::UNLISTED {
+        let [key] = find(path)[..] else {
+            panic!("{path} is not a key");
+        };
+        assert!(!pages.contains(path) && !nested.contains(&path), "{path}");
+        let mut lines = skeleton
+            .lines()
+            .map(|line| line.trim_start_matches([' ', '#']));
+        let entry = format!("{}: ", key.name());
+        assert!(!lines.any(|line| line.starts_with(&entry)), "{path}");
+        let mut doc = minimal_doc(key);
+        let default = read(&doc).1;
+        doc.set(path, key.example);
+        assert_ne!(read(&doc).1, default, "{path}");
+    }
+}
+
+#[test]
+fn idle_timeout_auto_equals_the_separate_key() {
+    let group = |keys: &str| {
+        let text = format!("{{fleet: a, groups: {{a: {{image: i, scale_down: idle, {keys}}}}}}}");
+        let file = parse(&text, "f").expect("the file is valid");
+        file.config.group("a").clone()
+    };
+    assert!(group("idle_timeout: auto").auto_idle_timeout);
     assert_eq!(
-        (&ramp[0]["default"], &ramp[1]["key"], &ramp[1]["name"]),
-        (
-            &"governed".into(),
-            &"weather.seed".into(),
-            &"simulation.seed".into()
-        )
+        group("idle_timeout: auto"),
+        group("auto_idle_timeout: true")
     );
+    let both = group("idle_timeout: 5m, auto_idle_timeout: true");
+    assert!(both.auto_idle_timeout);
+    assert_eq!(both.shrink, group("idle_timeout: 5m").shrink);
 }

@@ -163,7 +163,7 @@ fn set_fleet_config(conf: &Conf, keep_ramp: bool, doc: &mut Document) -> Result<
     let switch = |text: &str| Ok(units::boolean(text)?.into());
     carry("check_all_containers", key, switch)?;
     let key = "spark.kubernetes.executor.missingPodDetectDelta";
-    carry("missing_tolerance", key, millis)?;
+    carry("missing_pod_timeout", key, millis)?;
     carry("max_failures", "spark.executor.maxNumFailures", number)?;
     let key = "spark.executor.failuresValidityInterval";
     carry("failure_window", key, window)?;
@@ -209,7 +209,7 @@ fn set_scaling(conf: &Conf, group: &FieldPath, doc: &mut Document) -> Result<(),
             return Err(conf.invalid(key, &message));
         }
         doc.set_if_some(&group.then("maximum"), max, key);
-        doc.set(&group.then("shrink"), "idle", dynamic);
+        doc.set(&group.then("scale_down"), "idle", dynamic);
         let key = "spark.dynamicAllocation.executorIdleTimeout";
         doc.set_if_some(&group.then("idle_timeout"), conf.read(key, seconds)?, key);
     } else {

@@ -232,8 +232,8 @@ impl Volume<'_> {
         bytes.map_err(|message| self.conf.invalid(&key, &message))?;
         doc.set(&claims.then("size"), size, &key);
         let key = self.key("options.storageClass");
-        doc.set_if_some(&claims.then("class"), self.conf.get(&key), &key);
-        doc.set(&claims.then("path"), path, &self.key("mount.path"));
+        doc.set_if_some(&claims.then("storage_class"), self.conf.get(&key), &key);
+        doc.set(&claims.then("mount_path"), path, &self.key("mount.path"));
         let switch = |key: &str| self.conf.read(key, units::boolean);
         let mut reused = true;
         for key in [

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 /// Why connecting to a cluster failed. Messages name the cause, suggest a fix, and never contain
 /// credentials.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum ConnectError {
     /// No kubeconfig or service account was found.
     #[error(
@@ -57,13 +58,20 @@ pub enum ConnectError {
          provider failed; run `kubectl auth whoami` for details"
     )]
     Credentials,
-    /// The server is unreachable, or the kubeconfig's credential plugin failed.
-    /// [`unreachable`](Self::unreachable) distinguishes the two.
-    #[error("{}", Unreachable::decode(server, why))]
+    /// The kubeconfig's credential plugin failed.
+    #[error("the kubeconfig's credential plugin {command:?} returned no credentials: {why}")]
+    CredentialPlugin {
+        /// The plugin's command.
+        command: String,
+        /// How the plugin failed. Never includes the plugin's output.
+        why: String,
+    },
+    /// No connection to the API server could be established, or it was lost.
+    #[error("{server} cannot be reached: {why}; is that the right cluster, and is it up?")]
     Unreachable {
-        /// The API server's address, or the plugin's command.
+        /// The API server's address.
         server: String,
-        /// The network, TLS or plugin error. Never includes the plugin's output.
+        /// The network or TLS error.
         why: String,
     },
     /// The server did not respond in time.
@@ -95,58 +103,6 @@ pub enum ConnectError {
     },
 }
 
-/// The precise cause of a [`ConnectError::Unreachable`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum Unreachable<'a> {
-    /// No connection to the API server could be established, or it was lost.
-    #[error("{address} cannot be reached: {why}; is that the right cluster, and is it up?")]
-    Server {
-        /// The API server's address.
-        address: &'a str,
-        /// The network or TLS error.
-        why: &'a str,
-    },
-    /// The kubeconfig's credential plugin failed.
-    #[error("the kubeconfig's credential plugin {command:?} returned no credentials: {why}")]
-    CredentialPlugin {
-        /// The plugin's command.
-        command: &'a str,
-        /// How the plugin failed.
-        why: &'a str,
-    },
-}
-
-/// [`ConnectError::Unreachable`] has no field for its cause, so this prefix of `why` marks a failed
-/// plugin. Only the two functions below use it.
-const PLUGIN_PREFIX: &str = "credential plugin: ";
-
-impl<'a> Unreachable<'a> {
-    fn decode(server: &'a str, why: &'a str) -> Self {
-        match why.strip_prefix(PLUGIN_PREFIX) {
-            Some(why) => Self::CredentialPlugin {
-                command: server,
-                why,
-            },
-            None => Self::Server {
-                address: server,
-                why,
-            },
-        }
-    }
-
-    pub(crate) fn into_error(self) -> ConnectError {
-        let (server, why) = match self {
-            Unreachable::Server { address, why } => (address, why.to_owned()),
-            Unreachable::CredentialPlugin { command, why } => {
-                (command, format!("{PLUGIN_PREFIX}{why}"))
-            }
-        };
-        let server = server.to_owned();
-        ConnectError::Unreachable { server, why }
-    }
-}
-
 impl ConnectError {
     /// Returns `true` if the server, or a proxy in front of it, may just not be up yet. A service
     /// mesh sidecar refuses connections or responds with 503 until it has started.
@@ -154,44 +110,12 @@ impl ConnectError {
     pub fn is_transient(&self) -> bool {
         matches!(
             self,
-            Self::TimedOut { .. }
+            Self::Unreachable { .. }
+                | Self::TimedOut { .. }
                 | Self::NotKubernetes {
                     code: 502..=504,
                     ..
                 }
-        ) || matches!(self.unreachable(), Some(Unreachable::Server { .. }))
-    }
-
-    /// Returns the precise cause if this is [`Unreachable`](Self::Unreachable).
-    #[must_use]
-    pub fn unreachable(&self) -> Option<Unreachable<'_>> {
-        match self {
-            Self::Unreachable { server, why } => Some(Unreachable::decode(server, why)),
-            _ => None,
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn cause_does_not_depend_on_the_form_of_the_address() {
-        let why = "it failed";
-        for name in [
-            "the API server",
-            "https://10.0.0.1",
-            "login --url=https://sso",
-        ] {
-            for cause in [
-                Unreachable::Server { address: name, why },
-                Unreachable::CredentialPlugin { command: name, why },
-            ] {
-                let error = cause.into_error();
-                assert_eq!(error.unreachable(), Some(cause));
-                assert_eq!(error.to_string(), cause.to_string());
-            }
-        }
+        )
     }
 }

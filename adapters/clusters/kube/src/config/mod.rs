@@ -11,7 +11,7 @@ mod source;
 #[cfg(test)]
 mod tests;
 
-pub use self::error::{ConnectError, Unreachable};
+pub use self::error::ConnectError;
 pub(super) use self::source::{in_cluster, own_namespace};
 
 use self::{
