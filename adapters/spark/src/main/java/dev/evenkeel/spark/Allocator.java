@@ -10,7 +10,7 @@ import org.apache.spark.scheduler.cluster.evenkeel.allocator.InvalidSettingExcep
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.PodAllocator;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Settings;
 import org.apache.spark.scheduler.cluster.evenkeel.internals.ResizePlugins;
-import org.apache.spark.scheduler.cluster.evenkeel.internals.SkippedStages;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.Rollbacks;
 import org.apache.spark.scheduler.cluster.k8s.ExecutorPodsAllocator;
 import org.apache.spark.scheduler.cluster.k8s.ExecutorPodsSnapshotsStore;
 import org.apache.spark.scheduler.cluster.k8s.KubernetesClusterSchedulerBackend;
@@ -72,7 +72,7 @@ public final class Allocator extends ExecutorPodsAllocator {
     if (invalidSetting != null) {
       throw invalidSetting;
     }
-    SkippedStages.install(backend);
+    Rollbacks.install(backend);
     if (evenkeel == null) {
       super.start(applicationId, backend);
       ResizePlugins.enable(backend);

@@ -3,10 +3,12 @@ package org.apache.spark.scheduler.cluster.evenkeel.internals;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.objenesis.ObjenesisHelper;
 
 /**
  * Resolves and uses the members of Spark that Java cannot link to, because they are private or
@@ -81,6 +83,23 @@ public final class Members {
     } catch (ClassNotFoundException e) {
       return Optional.empty();
     }
+  }
+
+  /**
+   * Returns an instance of a subclass that has the fields of {@code original}. No constructor runs.
+   */
+  public static <T> T copyAs(Class<T> subclass, Object original) {
+    if (original.getClass() != subclass.getSuperclass()) {
+      throw new IllegalStateException("unknown class " + original.getClass().getName());
+    }
+    T copy = ObjenesisHelper.newInstance(subclass);
+    for (Field field : original.getClass().getDeclaredFields()) {
+      if (!Modifier.isStatic(field.getModifiers())) {
+        field.setAccessible(true);
+        set(field, copy, get(field, original));
+      }
+    }
+    return copy;
   }
 
   public static Object get(Field field, Object target) {

@@ -29,7 +29,7 @@ import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Settings;
 import org.apache.spark.scheduler.cluster.evenkeel.internals.Fields;
 import org.apache.spark.scheduler.cluster.evenkeel.internals.MigrationGuards;
-import org.apache.spark.scheduler.cluster.evenkeel.internals.SkippedStages;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.Rollbacks;
 import org.slf4j.Logger;
 import scala.Function1;
 import scala.Option;
@@ -80,7 +80,7 @@ public final class EvenkeelBackend extends CoarseGrainedSchedulerBackend {
     // Unlike the allocator, a master accepts unknown settings, as version 0.1.0 did.
     Settings.unknown(conf()).forEach(key -> LOG.warn("Ignoring the unknown setting {}", key));
     MigrationGuards.install(conf());
-    SkippedStages.install(this);
+    Rollbacks.install(this);
     try {
       Path dir = FleetManager.createDir();
       String binary = Binary.find(conf());
