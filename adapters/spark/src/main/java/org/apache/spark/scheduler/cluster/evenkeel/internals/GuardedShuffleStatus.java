@@ -1,17 +1,16 @@
 package org.apache.spark.scheduler.cluster.evenkeel.internals;
 
 import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.stream.Collectors;
 import org.apache.spark.ShuffleStatus;
 import org.apache.spark.scheduler.MapStatus;
 import org.apache.spark.storage.BlockManagerId;
-import org.objenesis.ObjenesisHelper;
 import scala.Function1;
 import scala.Option;
 
@@ -26,6 +25,10 @@ import scala.Option;
 @Patch(neededBy = Patch.Feature.MIGRATION)
 final class GuardedShuffleStatus extends ShuffleStatus {
   private static final Field LOCK = Members.field(ShuffleStatus.class, "writeLock");
+
+  /** Early versions of Spark 3.5 search the outputs instead. */
+  private static final Optional<Field> INDEXES =
+      Members.optionalField(ShuffleStatus.class, "mapIdToMapIndex");
 
   /** The methods are called with the shuffle's lock. */
   interface Listener {
@@ -61,21 +64,8 @@ final class GuardedShuffleStatus extends ShuffleStatus {
 
   /** Takes over the state of {@code original}, which must not be used afterward. */
   static ShuffleStatus replace(int shuffle, ShuffleStatus original, Listener listener) {
-    if (original.getClass() != ShuffleStatus.class) {
-      throw new IllegalStateException("unknown class " + original.getClass().getName());
-    }
-    GuardedShuffleStatus guarded = ObjenesisHelper.newInstance(GuardedShuffleStatus.class);
-    try {
-      for (Field field : ShuffleStatus.class.getDeclaredFields()) {
-        if (!Modifier.isStatic(field.getModifiers())) {
-          field.setAccessible(true);
-          field.set(guarded, field.get(original));
-        }
-      }
-      guarded.lock = (Lock) LOCK.get(original);
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException(e);
-    }
+    GuardedShuffleStatus guarded = Members.copyAs(GuardedShuffleStatus.class, original);
+    guarded.lock = (Lock) Members.get(LOCK, original);
     guarded.shuffle = shuffle;
     guarded.listener = listener;
     guarded.discardedIds = Set.of();
@@ -146,12 +136,25 @@ final class GuardedShuffleStatus extends ShuffleStatus {
         super.updateMapOutput(mapId, location);
         isCollectingMove = false;
         if (numAvailableMapOutputs() != available) {
-          publishMoves(); // A lost output has returned.
+          index(mapId); // A lost output has returned.
+          publishMoves();
         }
       }
     } finally {
       isCollectingMove = false;
       lock.unlock();
+    }
+  }
+
+  /** Spark omits this for an output that it recovers, and then ignores the output's next move. */
+  @SuppressWarnings("unchecked")
+  private void index(long mapId) {
+    MapStatus[] outputs = mapStatuses();
+    for (int index = 0; index < outputs.length && INDEXES.isPresent(); index++) {
+      if (outputs[index] != null && outputs[index].mapId() == mapId) {
+        ((scala.collection.mutable.Map<Object, Object>) Members.get(INDEXES.get(), this))
+            .put(mapId, index);
+      }
     }
   }
 

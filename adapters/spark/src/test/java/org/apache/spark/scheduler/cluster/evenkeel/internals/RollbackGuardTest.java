@@ -75,6 +75,15 @@ final class RollbackGuardTest {
   }
 
   @Test
+  void anOutputThatHasReturnedCanMoveAgain() throws Exception {
+    register(7);
+    tracker.removeOutputsOnExecutor("1");
+    tracker.updateMapOutput(SHUFFLE, 7, executor("3"));
+    assertEquals(executor("3"), tracker.getMapOutputLocation(SHUFFLE, 7).get());
+    assertTrue(migrate(7));
+  }
+
+  @Test
   void onlyTheLatestAttemptMigrates() throws Exception {
     register(7);
     rollBack();
