@@ -22,8 +22,11 @@ import scala.reflect.ClassTag$;
  */
 @Patch(neededBy = {Patch.Feature.DECOMMISSION, Patch.Feature.MAX_MEMORY})
 public final class TaskResults extends TaskResultGetter {
-  /** The methods are called with the scheduler lock. */
+  /** All methods but the first are called with the scheduler lock. */
   public interface Handler {
+    /** Called before {@link #onFailed}. It may block. */
+    default void beforeFailed(List<TaskError> errors) {}
+
     /** Returns the reason to report to Spark for a running task, or null to leave the failure as it is. */
     default TaskFailedReason onFailed(TaskSetManager tasks, TaskInfo task, ExceptionFailure failure, List<TaskError> errors) {
       return null;
@@ -117,6 +120,7 @@ public final class TaskResults extends TaskResultGetter {
 
   private boolean intercept(TaskSetManager tasks, long taskId, ExceptionFailure failure) {
     List<TaskError> errors = TaskError.of(failure);
+    handlers.forEach(handler -> handler.beforeFailed(errors));
     synchronized (scheduler) {
       TaskInfo task = tasks.taskInfos().apply(taskId);
       // If the executor's loss has arrived first, it has already ended the task.

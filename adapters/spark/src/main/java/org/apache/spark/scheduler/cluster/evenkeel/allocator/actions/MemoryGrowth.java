@@ -126,6 +126,7 @@ public final class MemoryGrowth implements TaskResults.Handler {
 
   /** Called before Spark learns of the loss. */
   private void onLoss(String id, ExecutorLoss loss) {
+    checkpoints.refresh();
     synchronized (scheduler) {
       Executor known = planner.sizes.get(id);
       Shortage shortage = diagnosis.ofLoss(loss, known == null ? null : known.fatalError);
@@ -139,6 +140,13 @@ public final class MemoryGrowth implements TaskResults.Handler {
       }
       memory.errors.onLoss(id, profileOf(id), shortage, obstacle);
       planner.onLost(id);
+    }
+  }
+
+  @Override
+  public void beforeFailed(List<TaskError> errors) {
+    if (diagnosis.ofTask(errors) != null) {
+      checkpoints.refresh();
     }
   }
 

@@ -12,13 +12,13 @@ import org.apache.spark.scheduler.cluster.evenkeel.common.Timer;
 import org.apache.spark.storage.RDDBlockId;
 import org.apache.spark.storage.StorageStatus;
 
-/** Finds the local checkpoints, which Spark cannot compute again. Not thread-safe. */
+/** Finds the local checkpoints, which Spark cannot compute again. */
 public final class Checkpoints {
   /** A lookup copies the status of every block, and many tasks may fail at once. */
   private static final long LOOKUP_INTERVAL_MS = 1000;
 
   private final SparkContext sc;
-  private Set<String> holders = Set.of();
+  private volatile Set<String> holders = Set.of();
   private long lookedUpAtMs = AppView.NEVER;
 
   public Checkpoints(SparkContext sc) {
@@ -29,13 +29,20 @@ public final class Checkpoints {
     return rdds().findAny().isPresent();
   }
 
-  /** Returns the executors with a block of a complete checkpoint. It blocks if there is one. */
+  /** Returns the executors that had a block of a complete checkpoint at the last refresh. */
   public Set<String> holders() {
+    return holders;
+  }
+
+  /**
+   * Waits for the block manager master if there is a checkpoint. The caller must not hold the
+   * scheduler lock, because the master may be waiting for a thread that needs it.
+   */
+  public synchronized void refresh() {
     if (Timer.nowMs() - lookedUpAtMs >= LOOKUP_INTERVAL_MS) {
       holders = lookUp(rdds().filter(RDD::isCheckpointed).map(RDD::id).collect(Collectors.toSet()));
       lookedUpAtMs = Timer.nowMs();
     }
-    return holders;
   }
 
   private Set<String> lookUp(Set<Integer> rdds) {
