@@ -64,10 +64,11 @@ class Long(CostCase):
         self.assert_one_left_early(outcome)
         self.assertRegex(outcome.log, r"summary: peak memory: [1-9]\d+ of 896 MiB requested")
 
-    def pause_with_cache(self, name, blocks, expected):
+    def pause_with_cache(self, name, blocks, expected, moves_objects=False):
         # An executor has about 120 MiB of storage memory, and holds four of the eight blocks. The pause exceeds five startup times.
         plan = {"cached": blocks | {"load_seconds": 3, "steps": 1, "step_seconds": 0, "pause": 165}}
-        self.assertRegex(self.run_job(f"cached-{name}", plan, SHORT_TIMEOUT).log, expected)
+        settings = SHORT_TIMEOUT | {"evenkeel.decommission.moveObjects": str(moves_objects).lower()}
+        self.assertRegex(self.run_job(f"cached-{name}", plan, settings).log, expected)
 
     def test_cached_blocks_move_during_a_long_pause(self):
         self.pause_with_cache("fitting", {"bytes": 1 << 20}, "migrated: .* and [1-9]\\d* cached blocks?(?s:.*)scale-in: removed 1 executor")
@@ -75,13 +76,16 @@ class Long(CostCase):
     def test_cached_blocks_that_do_not_fit_stay(self):
         self.pause_with_cache("large", {"bytes": 6 << 20}, "stays while no other executor can take its data(?s:.*)removed 0 executors")
 
-    def test_cached_objects_move_after_a_check(self):
+    def test_cached_objects_stay(self):
+        self.pause_with_cache("kept", {"bytes": 1 << 20, "objects": True}, "stays while it caches JVM objects(?s:.*)removed 0 executors")
+
+    def test_cached_objects_move_on_request(self):
         expected = "migrated: .* and [1-9]\\d* cached blocks?(?s:.*)scale-in: removed 1 executor"
-        self.pause_with_cache("objects", {"bytes": 1 << 20, "objects": True}, expected)
+        self.pause_with_cache("objects", {"bytes": 1 << 20, "objects": True}, expected, moves_objects=True)
 
     def test_cached_objects_that_cannot_be_serialized_stay(self):
         expected = r"stays while a block of RDD \d+ can't move: java.io.NotSerializableException(?s:.*)removed 0 executors"
-        self.pause_with_cache("handles", {"bytes": 1 << 20, "unserializable": True}, expected)
+        self.pause_with_cache("handles", {"bytes": 1 << 20, "unserializable": True}, expected, moves_objects=True)
 
     def test_a_short_application_keeps_the_executors_for_its_next_stage(self):
         plan = {"stages": [{"tasks": [30, 2, 2, 2], "bytes": 1000}, {"tasks": [1] * 4}]}

@@ -30,7 +30,12 @@ SCALE_IN_GB = [10, 1]
 VARIANTS: dict[str, Settings] = {
     "spark": {"kubernetes.allocation.batch.size": 200},  # the default would take minutes to create the pods
     "defaults": {},
-    "options": {"evenkeel.decommission.enabled": True, "evenkeel.scaleIn.enabled": True, "evenkeel.executor.maxMemory": "64g"},
+    "options": {
+        "evenkeel.decommission.enabled": True,
+        "evenkeel.decommission.moveObjects": True,
+        "evenkeel.scaleIn.enabled": True,
+        "evenkeel.executor.maxMemory": "64g",
+    },
 }
 
 

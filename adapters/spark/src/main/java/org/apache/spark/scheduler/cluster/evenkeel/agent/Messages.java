@@ -13,8 +13,7 @@ final class Messages {
 
   /**
    * Has the executor, the versions that it has seen and settled at, its {@link Disk} and its {@link
-   * HeapRoom}. The reply is {@link Moves}, followed by the names of the blocks to check. Agents and
-   * drivers up to 0.2.1 ignore or omit those.
+   * HeapRoom}. The reply is {@link Moves}, followed by the names of the blocks to check.
    */
   static final String POLL = "poll";
 
@@ -51,6 +50,6 @@ final class Messages {
   private Messages() {}
 
   static String[] blocksToCheck(Object[] reply) {
-    return reply.length > 2 ? (String[]) reply[2] : new String[0];
+    return (String[]) reply[2];
   }
 }

@@ -267,6 +267,7 @@ public final class PodAllocator {
 
   private Options options() {
     Options.Builder options = OptionsReader.read(conf);
+    options.movesObjects = new Policies(conf).movesObjects;
     options.migratesAll = new Policies(conf).decommissions && new BlockSettings(conf, ShuffleSupport.of(sc.env())).migratesAll();
     options.migratesOnItsOwn = migratesOnItsOwn;
     options.sparkKeepsTasks |= pods.hasOwnHook();

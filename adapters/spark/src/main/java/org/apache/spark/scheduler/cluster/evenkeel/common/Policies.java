@@ -16,6 +16,7 @@ public final class Policies {
   public static final String GRACE_PERIOD = PREFIX + "decommission.gracePeriod";
   public static final String ON_SIGNAL = PREFIX + "decommission.onSignal";
   public static final String REROUTE = PREFIX + "decommission.reroute";
+  public static final String MOVE_OBJECTS = PREFIX + "decommission.moveObjects";
   public static final String SCALE_IN = PREFIX + "scaleIn.enabled";
   private static final Duration MIN_RETRY_DELAY = Duration.ofSeconds(1);
 
@@ -31,6 +32,7 @@ public final class Policies {
   public final boolean decommissionsOnSignal;
   public final Duration decommissionGracePeriod;
   public final boolean reroutes;
+  public final boolean movesObjects;
   public final boolean scalesIn;
   public final boolean replacesEarly;
   public final boolean createsConcurrently;
@@ -57,6 +59,7 @@ public final class Policies {
     decommissions = conf.getBoolean(DECOMMISSION, wantsScaleIn) && isAllocator && drainsDisrupted;
     scalesIn = wantsScaleIn && decommissions;
     reroutes = conf.getBoolean(REROUTE, true) && decommissions;
+    movesObjects = conf.getBoolean(MOVE_OBJECTS, false);
     decommissionsOnSignal = conf.getBoolean(ON_SIGNAL, false) && decommissions;
     decommissionGracePeriod = positiveDuration(conf, GRACE_PERIOD, "2m");
     replacesEarly = conf.getBoolean(PREFIX + "replaceEarly", true);

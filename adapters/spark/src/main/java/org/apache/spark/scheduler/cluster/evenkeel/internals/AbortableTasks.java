@@ -10,6 +10,7 @@ import org.apache.spark.rdd.RDD;
 import org.apache.spark.scheduler.TaskInfo;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
 import org.apache.spark.scheduler.TaskSetManager;
+import org.apache.spark.scheduler.cluster.evenkeel.common.CachedObjects;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Jobs;
 import org.apache.spark.scheduler.cluster.evenkeel.common.RunningTasks;
 import scala.Option;
@@ -29,9 +30,18 @@ public final class AbortableTasks {
 
   /** Returns whether the tasks compute a local checkpoint, and may be aborted. Once such a task has succeeded, Spark cannot repeat it. */
   public boolean isCheckpoint(TaskSetManager tasks) {
+    return isCheckpoint(tasks, rdd -> true);
+  }
+
+  /** Like {@link #isCheckpoint(TaskSetManager)}, for a checkpoint of the application's own objects. */
+  public boolean isCheckpointOfObjects(TaskSetManager tasks) {
+    return isCheckpoint(tasks, CachedObjects::mayBeIn);
+  }
+
+  private boolean isCheckpoint(TaskSetManager tasks, Predicate<RDD<?>> matches) {
     return mayRepeat.test(tasks) && Stages.of(scheduler, tasks).stream().flatMap(Stages::rdds).anyMatch(info -> {
       Option<RDD<?>> rdd = scheduler.sc().persistentRdds().get(info.id());
-      return rdd.isDefined() && rdd.get().isLocallyCheckpointed() && !rdd.get().isCheckpointed();
+      return rdd.isDefined() && rdd.get().isLocallyCheckpointed() && !rdd.get().isCheckpointed() && matches.test(rdd.get());
     });
   }
 

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import scala.Option;
 
 /**
- * Ensures that no block migration brings back data that Spark has discarded. This applies to the
- * allocator, also after a hand-over, and to the masters.
+ * Ensures that no block migration changes data, or brings back data that Spark has discarded. This
+ * applies to the allocator, also after a hand-over, and to the masters.
  */
 @Patch(neededBy = Patch.Feature.MIGRATION)
 public final class MigrationGuards {
@@ -41,6 +41,9 @@ public final class MigrationGuards {
         () -> {
           SparkEnv env = SparkEnv.get();
           RollbackGuard.install((MapOutputTrackerMaster) env.mapOutputTracker());
+          if (!new Policies(conf).movesObjects) {
+            ObjectGuard.install(env.rpcEnv());
+          }
           BlockManagerMaster master = env.blockManager().master();
           master.driverEndpoint_$eq(
               new UnpersistGuard(conf, master.driverEndpoint(), MigrationGuards::isAnyLeaving));

@@ -51,11 +51,6 @@ final class AgentSetupTest {
   }
 
   @Test
-  void theReplyOfAnOlderDriverRequestsNoCheck() {
-    assertEquals(0, Messages.blocksToCheck(new Object[] {1L, new String[0]}).length);
-  }
-
-  @Test
   void aDiskKeepsAReserveForTheKubelet() {
     assertEquals(350, Disk.room(500, 1000));
     assertEquals(1, Disk.room(100, 1000));

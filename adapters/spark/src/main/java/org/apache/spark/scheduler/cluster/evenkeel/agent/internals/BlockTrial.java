@@ -16,14 +16,13 @@ import org.apache.spark.storage.BlockId;
 import org.apache.spark.storage.BlockInfo;
 import org.apache.spark.storage.BlockManager;
 import org.apache.spark.storage.StorageLevel;
-import org.apache.spark.util.io.ChunkedByteBuffer;
 import scala.Option;
 import scala.Tuple2;
 import scala.reflect.ClassTag;
 import scala.reflect.ClassTag$;
 
 /**
- * Finds out whether a block can migrate, by taking the steps of a migration without the transfer.
+ * Finds out whether Spark can send a block, by taking the sender's steps without the transfer.
  * Spark itself finds out only when the executor can no longer return to work.
  */
 @Patch(neededBy = Patch.Feature.REROUTE)
@@ -76,32 +75,22 @@ public final class BlockTrial {
       return;
     }
     BlockInfo info = locked.get();
-    ChunkedByteBuffer bytes;
     try {
       copyMetadata(info.level(), info.classTag());
-      bytes = serialize(block, info);
+      if (info.level().deserialized() && manager.memoryStore().contains(block)) {
+        serialize(block, info);
+      }
     } finally {
       manager.blockInfoManager().unlock(block, Option.empty());
     }
-    if (bytes != null) {
-      var values =
-          serializers.dataDeserializeStream(block, bytes.toInputStream(true), info.classTag());
-      while (values.hasNext()) {
-        values.next();
-      }
-    }
   }
 
-  /** Returns null if the block is stored in serialized form. */
-  private ChunkedByteBuffer serialize(BlockId block, BlockInfo info) {
-    if (!info.level().deserialized() || !manager.memoryStore().contains(block)) {
-      return null;
-    }
+  private void serialize(BlockId block, BlockInfo info) {
     if (info.size() > MAX_HEAP_SHARE * Runtime.getRuntime().maxMemory()) {
       throw new IllegalStateException("the block is too large to be copied within the heap");
     }
     var values = manager.memoryStore().getValues(block).get();
-    return serializers.dataSerializeWithExplicitClassTag(block, values, info.classTag());
+    serializers.dataSerializeWithExplicitClassTag(block, values, info.classTag()).dispose();
   }
 
   private void copyMetadata(StorageLevel level, ClassTag<?> type) {

@@ -160,6 +160,10 @@ public final class Decommissioner implements TaskResults.Handler {
     }
     if (!view.disruptions.isEmpty()) {
       markAbortable(executors, abortable::isCheckpoint, it -> it.isCheckpointing = true);
+      if (!context.options.movesObjects) {
+        markAbortable(
+            executors, abortable::isCheckpointOfObjects, it -> it.isCheckpointImmovable = true);
+      }
       markAbortable(executors, abortable::isBroadcast, it -> it.isBroadcasting = true);
     }
   }

@@ -19,6 +19,7 @@ import org.apache.spark.scheduler.cluster.evenkeel.allocator.scalein.Vacancies;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.AppView;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.DataIds;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.ExecutorView;
+import org.apache.spark.scheduler.cluster.evenkeel.common.CachedObjects;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
 import org.apache.spark.scheduler.cluster.evenkeel.common.RunningTasks;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Timer;
@@ -98,7 +99,7 @@ public final class ScaleIn extends SparkListener {
         plan.absent.entrySet().stream()
             .mapToInt(absent -> absent.getValue() * cores.getOrDefault(absent.getKey(), 1))
             .sum());
-    locality.update(!plan.movedData.shuffles.isEmpty(), !plan.movedData.rdds.isEmpty());
+    updateLocality(plan.movedData);
     plan.retained.forEach((id, data) -> idleTracking.retain(id, data.shuffles, data.rdds));
     activity.setAwaited(plan.awaited);
     hasVacancies = plan.hasVacancies;
@@ -110,6 +111,13 @@ public final class ScaleIn extends SparkListener {
         onRemoved(vacancy);
       }
     }
+  }
+
+  /** A task that doesn't wait for the executor of a block of objects would read a copy of them. */
+  private void updateLocality(DataIds moved) {
+    boolean skipsWaits =
+        !moved.isEmpty() && (context.options.movesObjects || !CachedObjects.mayExist(sc));
+    locality.update(skipsWaits && !moved.shuffles.isEmpty(), skipsWaits && !moved.rdds.isEmpty());
   }
 
   /** Requires the scheduler lock, which keeps a task from starting after the check. */

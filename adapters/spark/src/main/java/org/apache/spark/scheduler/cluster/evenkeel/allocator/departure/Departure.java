@@ -47,6 +47,8 @@ final class Departure {
     /** Whether one of them computes a local checkpoint, or a broadcast, and would be lost at once under Spark's allocator. */
     boolean isCheckpointing;
     boolean isBroadcasting;
+    /** Whether that checkpoint holds objects that won't move. */
+    boolean isCheckpointImmovable;
     /** Whether one of its running tasks forbids retries. Spark still repeats such a task if it is lost with its executor. */
     boolean forbidsRetry;
     /** Whether a migration could cost one of them more than the disruption would under Spark's allocator. */
@@ -209,8 +211,8 @@ final class Departure {
     if (state.isUnscanned) {
       return Step.WAIT;
     }
-    if (kind == Kind.DISRUPTION && state.isCheckpointing && !state.hasPeer) {
-      // If the task succeeded and no peer appeared, its block would be lost for good.
+    if (kind == Kind.DISRUPTION && state.isCheckpointing && (!state.hasPeer || state.isCheckpointImmovable)) {
+      // If the task succeeded and no peer took its block, the block would be lost for good.
       return Step.ABORT_CHECKPOINTS;
     }
     if (kind == Kind.DISRUPTION && state.isBroadcasting && nowMs - startedAtMs >= BROADCAST_WAIT_MS) {

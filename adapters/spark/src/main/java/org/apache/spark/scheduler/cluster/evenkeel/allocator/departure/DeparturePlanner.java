@@ -268,6 +268,7 @@ public final class DeparturePlanner {
       state.isCaching = current.isCaching;
       // Spark's own decommissioning lets all tasks continue.
       state.isCheckpointing = !options.hooksSignal && current.isCheckpointing;
+      state.isCheckpointImmovable = current.isCheckpointImmovable;
       state.isBroadcasting = !options.hooksSignal && current.isBroadcasting;
       state.forbidsRetry = current.forbidsRetry;
       state.mustNotFail = current.isReceiving || (current.forbidsRetry && options.sparkKeepsTasks);

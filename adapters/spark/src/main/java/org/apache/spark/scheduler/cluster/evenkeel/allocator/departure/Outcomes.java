@@ -27,6 +27,12 @@ public final class Outcomes {
     if (executor.state.blocks() > 0) {
       losses.add("it still held " + Text.count(executor.state.blocks(), "block"));
     }
+    if (holding.objectBlocks > 0) {
+      losses.add(
+          "it cached "
+              + Text.count(holding.objectBlocks, "block")
+              + " of JVM objects, which don't move");
+    }
     if (executor.state.isBusy) {
       losses.add("it was running tasks");
     }

@@ -128,7 +128,8 @@ final class ExecutorSupply {
       observeWork(view, unsafe);
       // Such an executor has normally not registered yet. Otherwise it stays for as long as its
       // removal would lose tasks or data.
-      unsafe.removeIf(executor -> executor.holdsData && !options.migratesAll);
+      unsafe.removeIf(
+          executor -> executor.isPinned || (executor.holdsData && !options.migratesAll));
       for (Executor executor : unsafe) {
         plan.warn(
             "Replacing executor "
@@ -189,6 +190,7 @@ final class ExecutorSupply {
       // The scan may lack the blocks of a task that ended after it began.
       executor.isBusy =
           current != null && (current.isBusy || current.workedAtMs > view.blocks.startedAtMs);
+      executor.isPinned = view.blocks.of(executor.id).hasImmovableCheckpoint;
       executor.holdsData =
           executor.isBusy
               || !view.blocks.of(executor.id).data().isEmpty()

@@ -140,7 +140,8 @@ final class LargerExecutors {
     if (!isDynamic) {
       added = Math.min(allowed - decision.removed.size(), Math.max(0, 2 * limit - total));
       surplus += added;
-    } else if (allowed > 0 && total == 1 && added + decision.removed.size() == 0 && state.canMoveData && !small.get(0).isBusy) {
+    } else if (allowed > 0 && total == 1 && added + decision.removed.size() == 0 && state.canMoveData && !small.get(0).isBusy
+        && !small.get(0).isPinned) {
       // The only executor that the maximum allows has no peer for its data, so it is removed after its replacement has registered.
       added = 1;
       surplus = 1;
@@ -177,7 +178,7 @@ final class LargerExecutors {
     for (Executor executor : ordered) {
       boolean isLast = executor.isRegistered && peers <= 1;
       // Data needs a peer to move to. The replacement may never get a node, so it does not count as one.
-      boolean isSafe = executor.holdsData ? state.canMoveData && peers > 1 : !(isLast && hasRoom);
+      boolean isSafe = executor.holdsData ? state.canMoveData && !executor.isPinned && peers > 1 : !(isLast && hasRoom);
       // The blocks of a spared executor could move to the one that runs the retry.
       isSafe &= !(executor.isSpared && hasRoom);
       if (decision.removed.size() < count && !executor.isBusy && isSafe) {

@@ -60,13 +60,12 @@ public final class BlockReader {
 
   BlockScan scan(Set<String> leaving, long nowMs) {
     Map<String, Holding.Builder> holdings = new HashMap<>();
-    Mobility mobility = new Mobility(settings, checks);
+    Mobility mobility =
+        new Mobility(settings, sc.shuffleDriverComponents().supportsReliableStorage(), checks);
     addCachedBlocks(holdings, leaving, mobility);
     watched.keySet().retainAll(leaving);
     leaving.forEach(id -> watched.putIfAbsent(id, new HashSet<>()));
-    if (!sc.shuffleDriverComponents().supportsReliableStorage()) {
-      forEachShuffle((shuffle, outputs) -> addOutputs(shuffle, outputs, holdings, mobility));
-    }
+    forEachShuffle((shuffle, outputs) -> addOutputs(shuffle, outputs, holdings, mobility));
     mobility.forgetOtherBlocks();
     limits.accept(holdings);
     Map<String, Holding> built = new HashMap<>();
@@ -99,14 +98,19 @@ public final class BlockReader {
               ? (Long) storage.maxOnHeapMem().get()
               : storage.maxMem();
       holding.evictionLimit = dropsBlocks ? storage.maxMem() : Holding.UNLIMITED;
-      Map<BlockId, BlockStatus> blocks = Scala.toMap(storage.rddBlocks());
-      blocks.forEach(
-          (block, status) -> {
-            RDDBlockId cached = (RDDBlockId) block;
-            addCached(cached, status, holding);
-            mobility.addCached(cached, status, rdds.get(cached.rddId()), holding);
-          });
       String id = storage.blockManagerId().executorId();
+      Map<BlockId, BlockStatus> blocks = Scala.toMap(storage.rddBlocks());
+      for (var entries = blocks.entrySet().iterator(); entries.hasNext(); ) {
+        var entry = entries.next();
+        RDDBlockId block = (RDDBlockId) entry.getKey();
+        boolean isNeeded =
+            mobility.addCached(block, entry.getValue(), rdds.get(block.rddId()), holding);
+        if (isNeeded || !leaving.contains(id)) {
+          addCached(block, entry.getValue(), holding);
+        } else {
+          entries.remove(); // It needs no room on a peer, and the executor doesn't wait for it.
+        }
+      }
       holdings.put(id, holding);
       if (leaving.contains(id)) {
         onLeaving.put(id, blocks.keySet());
@@ -143,11 +147,7 @@ public final class BlockReader {
     for (MapStatus output : outputs) {
       String executor = output == null ? null : output.location().executorId();
       Holding.Builder holding = all.get(executor);
-      if (holding == null) {
-        continue;
-      }
-      holding.shuffles.add(shuffle);
-      if (!mobility.addOutput(shuffle, output.mapId(), holding)) {
+      if (holding == null || !mobility.addOutput(shuffle, output.mapId(), holding)) {
         continue;
       }
       holding.outputs++;

@@ -12,6 +12,7 @@ public final class BlockSettings {
   final ShuffleSupport shuffles;
   final boolean migratesOutputs;
   final boolean migratesCache;
+  final boolean movesObjects;
 
   final boolean requiresRegistration;
   final long shuffleLimit;
@@ -20,6 +21,7 @@ public final class BlockSettings {
     this.shuffles = shuffles;
     migratesOutputs = migrates(conf, "shuffleBlocks") && shuffles != ShuffleSupport.NONE;
     migratesCache = migrates(conf, "rddBlocks");
+    movesObjects = new Policies(conf).movesObjects;
     requiresRegistration = requiresRegistration(conf);
     shuffleLimit = shuffleLimit(conf);
   }

@@ -11,6 +11,8 @@ import org.apache.spark.scheduler.cluster.evenkeel.agent.ShuffleSupport;
 import org.apache.spark.scheduler.cluster.evenkeel.agent.Verdict;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.Holding;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.Obstacle;
+import org.apache.spark.scheduler.cluster.evenkeel.common.CachedObjects;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
 import org.apache.spark.storage.BlockId;
 import org.apache.spark.storage.BlockStatus;
 import org.apache.spark.storage.RDDBlockId;
@@ -35,6 +37,12 @@ final class Mobility {
   private final BlockSettings settings;
   private final BlockChecks checks;
 
+  /**
+   * Whether the shuffle service claims that outputs outlive their executor. It may still write a
+   * shuffle to local files, as Celeborn does if it lacks workers.
+   */
+  private final boolean isStorageReliable;
+
   /** The blocks whose verdicts are still needed. */
   private final Set<String> checked = new HashSet<>();
 
@@ -43,14 +51,23 @@ final class Mobility {
 
   private int shuffle = -1;
 
-  Mobility(BlockSettings settings, BlockChecks checks) {
+  Mobility(BlockSettings settings, boolean isStorageReliable, BlockChecks checks) {
     this.settings = settings;
+    this.isStorageReliable = isStorageReliable;
     this.checks = checks;
   }
 
-  /** {@code rdd} is null if the application no longer refers to it. */
-  void addCached(RDDBlockId block, BlockStatus status, RDD<?> rdd, Holding.Builder holding) {
-    if (rdd != null && rdd.isLocallyCheckpointed()) {
+  /**
+   * Returns false for a block of objects that is left behind and computed again. {@code rdd} is
+   * null if the application no longer refers to it.
+   */
+  boolean addCached(RDDBlockId block, BlockStatus status, RDD<?> rdd, Holding.Builder holding) {
+    boolean isCheckpoint = rdd != null && rdd.isLocallyCheckpointed();
+    boolean hasObjects = CachedObjects.areIn(status, rdd);
+    boolean stays = hasObjects && !settings.movesObjects;
+    holding.objectBlocks += stays ? 1 : 0;
+    holding.hasImmovableCheckpoint |= stays && isCheckpoint;
+    if (isCheckpoint) {
       // A task that misses a block while it moves computes the block again, which a local
       // checkpoint doesn't allow.
       holding.hasCheckpoint = true;
@@ -75,33 +92,41 @@ final class Mobility {
                       + " copies of RDD "
                       + block.rddId(),
                   "Use a storage level without replication"));
-    } else if (settings.requiresRegistration || mayBeUnserializable(status, rdd)) {
+    } else if (stays) {
+      add(
+          holding,
+          () ->
+              new Obstacle(
+                  "it caches JVM objects of RDD " + block.rddId() + ", which a move could change",
+                  "Use a serialized storage level, or set "
+                      + Policies.MOVE_OBJECTS
+                      + " if serialization preserves the objects"));
+    } else if (settings.requiresRegistration || hasObjects) {
       check(block, holding, () -> "a block of RDD " + block.rddId());
     }
-  }
-
-  /** Spark caches any object in memory, and finds out only in a migration that it can't be sent. */
-  private static boolean mayBeUnserializable(BlockStatus status, RDD<?> rdd) {
-    return status.memSize() > 0
-        && status.storageLevel().deserialized()
-        && (rdd == null || !isAlwaysSerializable(rdd.elementClassTag().runtimeClass()));
-  }
-
-  private static boolean isAlwaysSerializable(Class<?> type) {
-    return type.isArray()
-        ? isAlwaysSerializable(type.getComponentType())
-        : type.isPrimitive()
-            || type == String.class
-            || type.getName().equals("org.apache.spark.sql.columnar.CachedBatch");
+    return !stays || isCheckpoint;
   }
 
   /** Returns whether a migration would try to move this output. Add one shuffle after another. */
   boolean addOutput(int shuffle, long map, Holding.Builder holding) {
     if (!settings.migratesOutputs) {
-      add(holding, () -> settings.shuffles == ShuffleSupport.NONE ? NO_RESOLVER : OUTPUTS_OFF);
+      if (!isStorageReliable) {
+        holding.shuffles.add(shuffle);
+        add(holding, () -> settings.shuffles == ShuffleSupport.NONE ? NO_RESOLVER : OUTPUTS_OFF);
+      }
       return false;
     }
-    if (settings.shuffles == ShuffleSupport.LOCAL && !settings.requiresRegistration) {
+    boolean isLocal = isLocal(shuffle, map, holding);
+    if (isLocal || !isStorageReliable) {
+      holding.shuffles.add(shuffle);
+    }
+    return isLocal;
+  }
+
+  private boolean isLocal(int shuffle, long map, Holding.Builder holding) {
+    if (settings.shuffles == ShuffleSupport.LOCAL
+        && !settings.requiresRegistration
+        && !isStorageReliable) {
       return true;
     }
     if (shuffle != this.shuffle) {
@@ -116,6 +141,9 @@ final class Mobility {
     Verdict verdict = check(output, holding, () -> "an output of shuffle " + output.shuffleId());
     if (verdict == null || !verdict.isAbsent()) {
       return true;
+    }
+    if (isStorageReliable) {
+      return false;
     }
     add(
         holding,

@@ -52,6 +52,9 @@ public final class ExecutorView {
   /** Whether one of them computes a local checkpoint, and may be aborted. */
   public final boolean isCheckpointing;
 
+  /** Whether that checkpoint holds objects that won't move. */
+  public final boolean isCheckpointImmovable;
+
   /** Whether one of them computes a broadcast, and may be aborted. */
   public final boolean isBroadcasting;
 
@@ -99,6 +102,7 @@ public final class ExecutorView {
     public boolean hasRepeatableTasks;
     public boolean isCaching;
     public boolean isCheckpointing;
+    public boolean isCheckpointImmovable;
     public boolean isBroadcasting;
     public boolean forbidsRetry;
     public boolean isReceiving;
@@ -131,6 +135,7 @@ public final class ExecutorView {
     hasRepeatableTasks = builder.hasRepeatableTasks;
     isCaching = builder.isCaching;
     isCheckpointing = builder.isCheckpointing;
+    isCheckpointImmovable = builder.isCheckpointImmovable;
     isBroadcasting = builder.isBroadcasting;
     forbidsRetry = builder.forbidsRetry;
     isReceiving = builder.isReceiving;

@@ -54,6 +54,14 @@ public final class Holding {
   /** Whether it has a block of a local checkpoint, which Spark cannot compute again. */
   public final boolean hasCheckpoint;
 
+  /**
+   * The number of its cached blocks that don't move, because they hold the application's objects.
+   */
+  public final int objectBlocks;
+
+  /** Whether one of those belongs to a local checkpoint. */
+  public final boolean hasImmovableCheckpoint;
+
   /** Why one of its blocks must not move, or can't. It is null if no such block is known. */
   public final Obstacle obstacle;
 
@@ -91,6 +99,8 @@ public final class Holding {
     public Set<Integer> shuffles = new HashSet<>();
     public Set<Integer> rdds = new HashSet<>();
     public boolean hasCheckpoint;
+    public int objectBlocks;
+    public boolean hasImmovableCheckpoint;
     public Obstacle obstacle;
     public List<String> unchecked = new ArrayList<>();
     public int outputs;
@@ -119,6 +129,8 @@ public final class Holding {
     shuffles = Set.copyOf(builder.shuffles);
     rdds = Set.copyOf(builder.rdds);
     hasCheckpoint = builder.hasCheckpoint;
+    objectBlocks = builder.objectBlocks;
+    hasImmovableCheckpoint = builder.hasImmovableCheckpoint;
     obstacle = builder.obstacle;
     unchecked = List.copyOf(builder.unchecked);
     outputs = builder.outputs;
@@ -145,6 +157,8 @@ public final class Holding {
     builder.shuffles = shuffles;
     builder.rdds = rdds;
     builder.hasCheckpoint = hasCheckpoint;
+    builder.objectBlocks = objectBlocks;
+    builder.hasImmovableCheckpoint = hasImmovableCheckpoint;
     builder.obstacle = obstacle;
     builder.unchecked = unchecked;
     builder.outputs = outputs;

@@ -19,6 +19,9 @@ public final class Options {
   /** Whether an executor that leaves moves both kinds of blocks. */
   public final boolean migratesAll;
 
+  /** Whether the application has asserted that its cached objects may move. */
+  public final boolean movesObjects;
+
   public final boolean hasFallbackStorage;
 
   /** How many peers an executor sends map outputs to. Spark has a thread for each. */
@@ -54,6 +57,7 @@ public final class Options {
     public boolean sparkKeepsTasks;
     public boolean migratesOnItsOwn;
     public boolean migratesAll;
+    public boolean movesObjects;
     public boolean hasFallbackStorage;
     public int maxReceivers = 8;
     public long sparkIdleTimeoutMs = 60_000;
@@ -77,6 +81,7 @@ public final class Options {
     sparkKeepsTasks = builder.sparkKeepsTasks;
     migratesOnItsOwn = builder.migratesOnItsOwn;
     migratesAll = builder.migratesAll;
+    movesObjects = builder.movesObjects;
     hasFallbackStorage = builder.hasFallbackStorage;
     maxReceivers = builder.maxReceivers;
     sparkIdleTimeoutMs = builder.sparkIdleTimeoutMs;

@@ -103,6 +103,8 @@ final class DepartureTest {
     };
     assertTrue(depart(DISRUPTION, checkpointing).contains("1 ABORT_CHECKPOINTS"));
     assertFalse(depart(DISRUPTION, checkpointing.andThen((second, state) -> state.hasPeer = true)).contains("1 ABORT_CHECKPOINTS"));
+    assertTrue(depart(DISRUPTION, checkpointing.andThen((second, state) -> state.hasPeer = state.isCheckpointImmovable = true))
+        .contains("1 ABORT_CHECKPOINTS"));
     assertFalse(depart(SCALE_IN, checkpointing).contains("1 ABORT_CHECKPOINTS"));
   }
 

@@ -139,6 +139,16 @@ final class LargerExecutorsTest {
   }
 
   @Test
+  void anExecutorWithACheckpointThatCannotMoveIsNotReplaced() {
+    for (int executors : List.of(1, 2)) {
+      Model model = new Model(executors, executors, true).fail(1);
+      model.state.canMoveData = true;
+      model.state.executors.forEach(executor -> executor.isPinned = true);
+      assertEquals(List.of(executors, 0), List.of(model.run(3).state.executors.size(), model.removed));
+    }
+  }
+
+  @Test
   void theLastExecutorStaysUntilALargerOneRuns() {
     Model model = new Model(1, 0, false).fail(1).run(1);
     assertEquals(List.of(1L, 0), List.of(model.large(), model.removed));

@@ -8,11 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
+import java.util.Set;
 import org.apache.spark.SparkConf;
 import org.apache.spark.scheduler.cluster.evenkeel.agent.AgentAnswers;
 import org.apache.spark.scheduler.cluster.evenkeel.agent.BlockChecks;
 import org.apache.spark.scheduler.cluster.evenkeel.agent.ShuffleSupport;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.Holding;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
 import org.apache.spark.storage.BlockStatus;
 import org.apache.spark.storage.RDDBlockId;
 import org.apache.spark.storage.StorageLevel;
@@ -23,11 +25,12 @@ final class MobilityTest {
   private final BlockChecks checks = new BlockChecks();
   private SparkConf conf = conf();
   private ShuffleSupport shuffles = ShuffleSupport.LOCAL;
+  private boolean isStorageReliable;
   private StorageLevel cached;
 
   /** Scans an executor with two outputs of one shuffle, and perhaps with a cached block. */
   private Holding scan() {
-    Mobility mobility = new Mobility(new BlockSettings(conf, shuffles), checks);
+    Mobility mobility = new Mobility(new BlockSettings(conf, shuffles), isStorageReliable, checks);
     Holding.Builder holding = new Holding.Builder();
     if (cached != null) {
       mobility.addCached(new RDDBlockId(7, 0), new BlockStatus(cached, 100, 0), null, holding);
@@ -54,14 +57,28 @@ final class MobilityTest {
   }
 
   @Test
-  void cachedObjectsMoveIfTheAgentCanCopyThem() {
+  void cachedObjectsStay() {
+    cached = StorageLevel.MEMORY_AND_DISK();
+    Holding holding = scan();
+    assertEquals(1, holding.objectBlocks);
+    assertEquals(List.of(), holding.unchecked);
+    assertContains(Policies.MOVE_OBJECTS, holding.obstacle.remedy);
+  }
+
+  private void cacheMovableObjects() {
+    conf.set(Policies.MOVE_OBJECTS, "true");
     cached = StorageLevel.MEMORY_ONLY();
+  }
+
+  @Test
+  void cachedObjectsMoveOnRequestIfTheAgentCanSerializeThem() {
+    cacheMovableObjects();
     assertTrue(scanAfter(AgentAnswers.MOVABLE).isMovable());
   }
 
   @Test
   void theErrorOfAFailedCheckIsTheCause() {
-    cached = StorageLevel.MEMORY_ONLY();
+    cacheMovableObjects();
     assertEquals(
         "a block of RDD 7 can't move: NotSerializableException",
         scanAfter("NotSerializableException").obstacle.cause);
@@ -84,6 +101,25 @@ final class MobilityTest {
   }
 
   @Test
+  void theLocalOutputsOfAReliableServiceMove() {
+    isStorageReliable = true;
+    Holding holding = scanAfter(AgentAnswers.MOVABLE);
+    assertEquals(2, holding.outputs);
+    assertEquals(Set.of(3), holding.shuffles);
+  }
+
+  @Test
+  void theRemoteOutputsOfAReliableServiceKeepNoExecutor() {
+    isStorageReliable = true;
+    Holding checked = scanAfter(AgentAnswers.ABSENT);
+    shuffles = ShuffleSupport.NONE;
+    for (Holding holding : List.of(checked, scan())) {
+      assertTrue(holding.isMovable() && holding.data().isEmpty());
+      assertEquals(0, holding.outputs);
+    }
+  }
+
+  @Test
   void outputsWithoutAResolverStay() {
     shuffles = ShuffleSupport.NONE;
     assertEquals(0, scan().outputs);
@@ -100,7 +136,7 @@ final class MobilityTest {
 
   @Test
   void aVerdictEndsWithItsBlock() {
-    cached = StorageLevel.MEMORY_ONLY();
+    cacheMovableObjects();
     scanAfter(AgentAnswers.MOVABLE);
     cached = null;
     scan();
