@@ -11,9 +11,10 @@ adapters/spark/tests/allocator/results/assets.sh "$WORKLOAD_ASSETS"
 # check TEST...
 check() (
   first=$((RANDOM * 100)) up=$PWD/tests/node/up.sh
-  cd adapters/spark/tests && RESULT_SEEDS=$first..$((first + 15)) "$up" python3 -m unittest -v "$@"
+  cd adapters/spark/tests && RESULT_SEEDS=$first..$((first + 15)) GENERATED_SEEDS=$first..$((first + 60)) \
+    "$up" python3 -m unittest -v "$@"
 )
-step 3.5.10 with_spark 3.5.10 check allocator.test_results.{Races,Seeds}
-step 4.0.5 with_spark 4.0.5 check allocator.test_workloads.{Lakehouse,Libraries}
+step 3.5.10 with_spark 3.5.10 check allocator.test_results.{Races,Evictions,Seeds}
+step 4.0.5 with_spark 4.0.5 check allocator.test_workloads.{Lakehouse,Libraries} allocator.test_generated
 step 4.1.4 with_spark 4.1.4 check allocator.test_results.{Short,Rollback} allocator.test_workloads.Comet
-with_spark 4.3.0 check allocator.test_results allocator.test_workloads.TpcH
+with_spark 4.3.0 check allocator.test_results allocator.test_generated allocator.test_workloads.TpcH

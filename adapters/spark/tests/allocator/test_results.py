@@ -16,8 +16,8 @@ from concurrent.futures import ThreadPoolExecutor
 from allocator.effects import inactive_options
 from allocator.results import queries
 from allocator.results.cases import generate
-from allocator.results.faults import Director
-from allocator.results.session import ALL_OPTIONS, DECOMMISSION, SCALE_IN, Session, prepare
+from allocator.results.faults import LARGE_HEAP_MIB, Director
+from allocator.results.session import ALL_OPTIONS, DECOMMISSION, MOVE_OBJECTS, SCALE_IN, SHARED, Session, prepare
 from allocator.test_differential import parse_seeds
 from rig import skips
 from rig.cluster_mode import ALLOCATOR
@@ -67,7 +67,7 @@ class Rollback(RollbackCase):
 
 class Races(skips.TestCase):
     def test_a_block_in_transit_does_not_survive_an_unpersist(self):
-        with Session("unpersist", DECOMMISSION | {"executor.instances": 1}) as session:
+        with Session("unpersist", DECOMMISSION | MOVE_OBJECTS | {"executor.instances": 1}) as session:
             self.assertEqual(session.run(job="cache"), "old")
             session.evict(1)
             session.wait_until("the upload starts", session.gate.waiting)
@@ -88,6 +88,34 @@ class Races(skips.TestCase):
             self.assertEqual(session.find(r"Starting task (\S+)"), ["0.0"])
             self.assertTrue(session.finish(reply))
             self.assertEqual(session.find(r"Finished task (\S+)"), ["0.1"])
+
+    def test_no_thread_waits_for_the_block_manager_under_the_scheduler_lock(self):
+        with Session("locks", ALLOCATOR | {"evenkeel.executor.maxMemory": "3g"}) as session:
+            session.run(job="checkpoint")
+            session.gate.heap_needs["large", 0] = LARGE_HEAP_MIB
+            self.assertEqual(session.run(sql="select gate('large', id) from range(0, 1, 1, 1)"), [[0]])
+            self.assertTrue(session.find("executors grow to"))
+            self.assertEqual(session.find("Waiting under the scheduler lock .*"), [])
+
+
+class Evictions(skips.TestCase):
+    def test_a_checkpoint_of_objects_is_computed_on_an_executor_that_stays(self):
+        with Session("objects", DECOMMISSION) as session:
+            reply = session.send(job="checkpoint")
+            (task,) = session.wait_until("the task runs", session.gate.waiting)
+            session.evict(task.executor)
+            session.wait_until("the task is aborted", lambda: session.find("no other could take the task's checkpoint"))
+            session.finish(reply)
+            session.wait_until("the executor has left", lambda: session.has_ended(task.executor))
+            self.assertEqual(session.run(job="readCheckpoint"), 1)
+
+    def test_the_local_outputs_of_a_reliable_shuffle_service_move(self):
+        with Session("fallback", DECOMMISSION | {"shuffle.sort.io.plugin.class": "FallbackShuffleIo"}, [SHARED / "job.jar"]) as session:
+            reply = session.send(sql=queries.shuffled(None))
+            Director(session, reply, {"middle": "evict"}).run()
+            self.assertIsNone(queries.difference(session.finish(reply)))
+            self.assertTrue(session.find("Updating map output"))
+            self.assertEqual(session.find("FetchFailed.*"), [])
 
 
 def play(seed):

@@ -17,7 +17,7 @@ from pathlib import Path
 
 from allocator.effects import inactive_options
 from allocator.results.faults import LARGE_HEAP_MIB
-from allocator.results.session import ALL_OPTIONS, SHARED, Session, poll, prepare
+from allocator.results.session import ALL_OPTIONS, MOVE_OBJECTS, SHARED, Session, poll, prepare
 from rig import skips
 
 LOST_TASKS = r"Lost task .*|Resubmitted .*"
@@ -164,14 +164,13 @@ class Lakehouse(skips.TestCase):
 
 
 class Libraries(skips.TestCase):
-    def test_a_running_stream_keeps_an_idle_executor_but_delta_als_and_finished_streams_do_not(self):
+    def test_a_running_stream_keeps_an_idle_executor_but_delta_and_finished_streams_do_not(self):
         with Session("libraries", ALL_OPTIONS | DELTA, assets("delta-*.jar")) as session:
-            # The stream keeps both executors, so that each gets cached blocks of Delta's log and of the model.
+            # The stream keeps both executors, so that each gets cached blocks of Delta's log.
             self.assertEqual(session.run(library="startStream"), 5)
             session.finish(start_tail(session)[0])
             session.run(sql="create table ids using delta as select id from range(0, 1000, 1, 2)")
             self.assertEqual(session.run(sql="select sum(id) from ids"), [[499_500]])
-            factors = session.run(library="trainAls")
 
             reply, _ = start_tail(session)
             self.assertFalse(poll(lambda: session.find("Removing executor .*"), SCALE_IN_SECONDS / 2))
@@ -185,6 +184,34 @@ class Libraries(skips.TestCase):
             self.assertGreater(cached_blocks, 0)
             session.finish(reply)
             self.assertEqual(session.run(sql="select sum(id) from ids"), [[499_500]])
+            self.assertEqual(session.find(LOST_TASKS), [])
+
+    def train_and_start_tail(self, session):
+        """Returns the model's checksum, the tail's reply and the idle executor."""
+        session.run(library="startStream")
+        session.finish(start_tail(session)[0])
+        factors = session.run(library="trainAls")
+        session.run(library="stopStream")
+        return factors, *start_tail(session)
+
+    def test_an_als_model_keeps_an_idle_executor_and_is_computed_again_after_an_eviction(self):
+        with Session("als", ALL_OPTIONS) as session:
+            factors, reply, idle = self.train_and_start_tail(session)
+            session.wait_until("scale-in has decided", lambda: session.find(f"Executor {idle} is idle, but stays while it caches JVM"))
+            self.assertFalse(session.find("Removing executor .*"))
+            session.evict(idle)
+            session.wait_until("the executor has left", lambda: session.has_ended(idle))
+            session.finish(reply)
+            self.assertTrue(session.find(f"Executor {idle} has ended while it cached .* of JVM objects"))
+            self.assertEqual(session.run(library="sumFactors"), factors)
+            self.assertEqual(session.find(LOST_TASKS), [])
+
+    def test_an_als_model_moves_on_request(self):
+        with Session("als-moves", ALL_OPTIONS | MOVE_OBJECTS) as session:
+            factors, reply, idle = self.train_and_start_tail(session)
+            _, cached_blocks = await_scale_in(session, idle)
+            self.assertGreater(cached_blocks, 0)
+            session.finish(reply)
             self.assertEqual(session.run(library="sumFactors"), factors)
             self.assertEqual(session.find(LOST_TASKS), [])
 

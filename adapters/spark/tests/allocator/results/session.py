@@ -6,9 +6,10 @@ import re
 import shutil
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Callable, Iterable
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from contextlib import suppress
 from decimal import Decimal
 from functools import cache
@@ -27,6 +28,7 @@ JVM_OPTIONS = f"{QUICK_JVM} -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerifica
 
 DECOMMISSION = ALLOCATOR | {"evenkeel.decommission.enabled": "true"}
 SCALE_IN = ALLOCATOR | {"evenkeel.scaleIn.enabled": "true", "dynamicAllocation.enabled": "true", "dynamicAllocation.maxExecutors": 2}
+MOVE_OBJECTS = {"evenkeel.decommission.moveObjects": "true"}
 FALLBACK = {"evenkeel.fallback.node.selector.kubernetes.io/os": "linux"}
 ALL_OPTIONS = DECOMMISSION | SCALE_IN | FALLBACK | {"evenkeel.executor.maxMemory": "3g"}
 
@@ -50,7 +52,7 @@ def poll(condition: Callable[[], T], seconds: float) -> T:
 
 
 class Session:
-    """An application that runs one request at a time. If DRIVER_LOGS is set, its log is saved there."""
+    """An application that runs the requests of a test. If DRIVER_LOGS is set, its log is saved there."""
 
     def __init__(self, name: str, settings: Settings, jars: Iterable[Path] = ()) -> None:
         self.namespace = Application(name)
@@ -88,7 +90,9 @@ class Session:
         with self._log.open("w") as log:
             options = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": log, "cwd": self.directory, "umask": 0}
             self._driver = spark_submit(arguments, SMALL | CLIENT_TIMEOUTS | defaults | settings, variables, **options)
-        self._reader = ThreadPoolExecutor(1)
+        self._replies: list[Future[Object]] = []
+        self._reader = threading.Thread(target=self._read_replies)
+        self._reader.start()
 
     def __enter__(self) -> Self:
         return self
@@ -99,22 +103,26 @@ class Session:
             self._driver.wait(0 if error else 60)
         self._driver.kill()
         self._driver.wait()
-        self._reader.shutdown()
+        self._reader.join()
         self._driver.stdout.close()
         self.namespace.kubectl("delete", "pods", "--all", "--force")
         if error:
             print(self.log()[-20_000:], file=sys.stderr)
 
-    def send(self, **request: str) -> Future[Object]:
-        """Starts `sql`, a `job` or a `library` job. The reply has a `value` or an `error`."""
-        print(json.dumps(request), file=self._driver.stdin, flush=True)
-        return self._reader.submit(self._read_reply)
+    def send(self, **request: object) -> Future[Object]:
+        """Starts `sql`, a `job`, a `library` job or a `generated` one. The reply has a `value` or an `error`."""
+        self._replies.append(Future())
+        print(json.dumps(request | {"id": len(self._replies) - 1}), file=self._driver.stdin, flush=True)
+        return self._replies[-1]
 
-    def _read_reply(self) -> Object:
+    def _read_replies(self) -> None:
         for line in self._driver.stdout:
             if line.startswith("reply "):
-                return json.loads(line.removeprefix("reply "), parse_float=Decimal)
-        return {"error": "the driver has exited"}
+                _, index, reply = line.split(" ", 2)
+                self._replies[int(index)].set_result(json.loads(reply, parse_float=Decimal))
+        for pending in self._replies:
+            if not pending.done():
+                pending.set_result({"error": "the driver has exited"})
 
     def finish(self, reply: Future[Object]) -> Any:
         """Lets all tasks pass until the request has succeeded, and returns its value."""
@@ -125,8 +133,14 @@ class Session:
     def run(self, **request: str) -> Any:
         return self.finish(self.send(**request))
 
-    def log(self) -> str:
-        return self._log.read_text(errors="replace")
+    def log(self, start: int = 0) -> str:
+        """Returns the driver's log, from an earlier `log_size` on."""
+        with self._log.open("rb") as log:
+            log.seek(start)
+            return log.read().decode(errors="replace")
+
+    def log_size(self) -> int:
+        return self._log.stat().st_size
 
     def find(self, pattern: str) -> list[str]:
         return re.findall(pattern, self.log())

@@ -18,14 +18,25 @@ import org.apache.spark.sql.api.java.UDF2;
 import org.apache.spark.sql.types.DataTypes;
 
 /**
- * Reads one JSON request from each line of its input, which has {@code sql}, the name of a {@code
- * job} in {@link RddJobs}, or that of a {@code library} job in {@link LibraryJobs}. Prints a line
- * with the {@code value} or the {@code error}.
+ * Reads one JSON request from each line of its input, which has an {@code id}, and {@code sql}, the
+ * name of a {@code job} in {@link RddJobs}, that of a {@code library} job in {@link LibraryJobs},
+ * or a {@code generated} job with its {@code spec}. Only the last kind runs beside other requests.
+ * Prints a line with the id, and with the {@code value} or the {@code error}.
  */
 public final class QueryServer {
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  private QueryServer() {}
+  private final SparkSession spark;
+  private final RddJobs jobs;
+  private final LibraryJobs libraries;
+  private final GeneratedJobs generated;
+
+  private QueryServer(SparkSession spark) {
+    this.spark = spark;
+    jobs = new RddJobs(new JavaSparkContext(spark.sparkContext()));
+    libraries = new LibraryJobs(spark);
+    generated = new GeneratedJobs(spark);
+  }
 
   public static void main(String[] arguments) throws IOException {
     SparkSession spark = SparkSession.builder().getOrCreate();
@@ -33,19 +44,33 @@ public final class QueryServer {
     // Unlike rand(), this function returns other values when its task runs again.
     UDF1<Long, Long> salt = id -> ThreadLocalRandom.current().nextLong();
     spark.udf().register("salt", salt, DataTypes.LongType);
-    RddJobs jobs = new RddJobs(new JavaSparkContext(spark.sparkContext()));
-    LibraryJobs libraries = new LibraryJobs(spark);
+    LockWatch.install(spark.sparkContext());
+    QueryServer server = new QueryServer(spark);
     var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
-      System.out.println(
-          "reply " + JSON.writeValueAsString(reply(spark, jobs, libraries, JSON.readTree(line))));
+      JsonNode request = JSON.readTree(line);
+      Runnable task =
+          () ->
+              System.out.println(
+                  "reply "
+                      + request.get("id")
+                      + " "
+                      + JSON.getNodeFactory().pojoNode(server.reply(request)));
+      if (request.has("generated")) {
+        new Thread(task).start();
+      } else {
+        task.run();
+      }
     }
     spark.stop();
   }
 
-  private static Map<String, Object> reply(
-      SparkSession spark, RddJobs jobs, LibraryJobs libraries, JsonNode request) {
+  private Map<String, Object> reply(JsonNode request) {
     try {
+      if (request.has("generated")) {
+        return Map.of(
+            "value", generated.run(request.get("generated").asText(), request.get("spec")));
+      }
       if (request.has("job")) {
         return Map.of(
             "value", RddJobs.class.getDeclaredMethod(request.get("job").asText()).invoke(jobs));

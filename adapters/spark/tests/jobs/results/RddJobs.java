@@ -18,6 +18,7 @@ final class RddJobs {
 
   private final JavaSparkContext sc;
   private JavaRDD<Cached> cached;
+  private JavaRDD<Long> checkpoint;
 
   RddJobs(JavaSparkContext sc) {
     this.sc = sc;
@@ -60,6 +61,17 @@ final class RddJobs {
 
   String readCache() {
     return cached.map(row -> row.version).first();
+  }
+
+  /** Keeps a local checkpoint of objects, whose tasks wait at the gate. */
+  long checkpoint() {
+    checkpoint = sc.parallelize(List.of(1L), 1).map(row -> TaskGate.pass("checkpoint", row));
+    checkpoint.rdd().localCheckpoint();
+    return readCheckpoint();
+  }
+
+  long readCheckpoint() {
+    return checkpoint.first();
   }
 
   /** Computes a local checkpoint in a task that waits while it has the permission to commit. */

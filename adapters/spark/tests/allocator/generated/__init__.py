@@ -1,0 +1,1 @@
+"""Generated queries under generated faults. Many of them share one driver."""

@@ -1,0 +1,188 @@
+"""Plays rounds in one driver with three executors.
+
+Each executor runs one task of the job `occupy`, which keeps scale-in away until a fault releases that task. The oldest executor
+always survives, and runs the tasks that hold the cases at their points.
+"""
+
+import random
+import re
+import time
+from collections import Counter
+from collections.abc import Callable
+from concurrent.futures import Future
+from dataclasses import asdict, dataclass, field
+
+from allocator.generated.rounds import Case, Fault, Round
+from allocator.results.gate import Task
+from allocator.results.session import SCALE_IN, Session
+from rig.cluster_mode import Object
+
+EXECUTORS = 3
+# With a free slot for every task, Spark has no reason to read a cached block from another executor, which would copy it.
+CORES = 64
+SETTINGS = SCALE_IN | {
+    "dynamicAllocation.initialExecutors": EXECUTORS,
+    "dynamicAllocation.maxExecutors": EXECUTORS,
+    "executor.cores": CORES,
+    "executor.maxNumFailures": 10_000,
+    "buffer.pageSize": "1m",
+    "cleaner.periodicGC.interval": "20s",
+    "locality.wait.process": "1s",
+    "shuffle.io.connectionCreationTimeout": "2s",
+    "sql.shuffle.orderIndependentChecksum.enabled": "true",
+    "sql.shuffle.orderIndependentChecksum.enableFullRetryOnMismatch": "true",
+}
+TIMEOUT = 300
+# A fault comes after the other tasks of the waiting stages have had this long to end.
+QUIET_SECONDS = 0.7
+# Scale-in may keep an executor for its price, or for a reason that it has already logged.
+SCALE_IN_SECONDS = 40
+# A last stage can't be rolled back once it has begun, so its job fails.
+REFUSAL = r"cannot rollback|indeterminate results from old attempt|its last stage has read shuffle"
+
+
+@dataclass
+class Report:
+    wrong: list[str] = field(default_factory=list)
+    counts: Counter[str] = field(default_factory=Counter)
+
+
+class Progress:
+    """Runs the jobs of one case, and stops at the point of each fault."""
+
+    def __init__(self, session: Session, case: Case, report: Report) -> None:
+        self.session, self.case, self.report = session, case, report
+        self.points = list(case.points)
+        self.held: Task | None = None
+        self._ended_jobs = 0
+        self._reply: Future[Object] | None = None
+
+    def is_done(self) -> bool:
+        return self._ended_jobs == len(self.case.query.jobs)
+
+    def is_waiting(self) -> bool:
+        return bool(self.held) or self.is_done() or self._is_past_point()
+
+    def _is_past_point(self) -> bool:
+        return bool(self.points) and not self._reply and self._ended_jobs > self.points[0].job
+
+    def advance(self) -> None:
+        if self._reply and self._reply.done():
+            self._check(self.case.query.jobs[self._ended_jobs], self._reply.result())
+            self._reply = None
+            self._ended_jobs += 1
+        if not self._reply and not self.is_done() and not self._is_past_point():
+            self._reply = self.send(self.case.query.jobs[self._ended_jobs])
+
+    def send(self, job: str) -> Future[Object]:
+        return self.session.send(generated=job, spec=asdict(self.case.query))
+
+    def hold(self, task: Task, stage: str, survivor: int, victim: int | None) -> bool:
+        """Returns whether the task has to wait for the next fault."""
+        if not self.held and self.points:
+            point = self.points[0]
+            if (point.job, point.stage, victim if point.is_on_victim else survivor) == (self._ended_jobs, stage, task.executor):
+                self.held = task
+        return self.held is task
+
+    def resume(self) -> None:
+        place = "in a stage" if self.held else "after their last job" if self.is_done() else "between jobs"
+        self.report.counts[f"cases hit {place}"] += 1
+        self.held = None
+        self.points.pop(0)
+
+    def _check(self, job: str, reply: Object) -> None:
+        query, error = self.case.query, reply.get("error")
+        is_refused = bool(error and self.case.points and query.is_random() and re.search(REFUSAL, error))
+        if problem := None if is_refused else error or query.difference(job, reply["value"]):
+            self.report.wrong.append(f"job {self._ended_jobs} of {self.case}: {problem[:1000]}")
+        self.report.counts["jobs refused" if is_refused else "jobs wrong" if problem else "jobs right"] += 1
+
+
+class Runner:
+    def __init__(self, session: Session, report: Report) -> None:
+        self.session, self.gate, self.report = session, session.gate, report
+        self._cases: dict[str, Progress] = {}
+        self._occupants: dict[int, Task] = {}
+        self._victims: list[int] = []
+        self._active_at = 0.0
+        self._log_start = 0
+
+    def play(self, drawn: Round) -> None:
+        occupation = self._occupy()
+        self._log_start = self.session.log_size()
+        self._victims = random.Random(drawn.seed).sample(sorted(self._occupants)[1:], EXECUTORS - 1)
+        self._cases = {case.query.name: Progress(self.session, case, self.report) for case in drawn.cases}
+        departures = []
+        for fault in drawn.faults:
+            self._wait("the cases wait for a fault", self._are_cases_waiting)
+            departures += self._inject(fault, self._victims.pop(0))
+            for case in self._cases.values():
+                case.resume()
+            self._active_at = time.monotonic()
+        self._wait("the jobs have ended", lambda: all(case.is_done() for case in self._cases.values()))
+        self._wait("the executors have left", lambda: all(map(self._has_left, departures)))
+        drops = [case.send("drop") for case in self._cases.values()]
+        self._occupants.clear()
+        self._wait("the round has ended", lambda: all(reply.done() for reply in (occupation, *drops)))
+        self.report.counts["cases"] += len(drawn.cases)
+
+    def _occupy(self) -> Future[Object]:
+        """Starts a job that needs all executors, and selects one of its tasks on each."""
+        tasks = (EXECUTORS - 1) * CORES + 1
+        reply = self.session.send(generated="occupy", spec=tasks)
+        self.session.wait_until("all executors run a task", lambda: len(self.gate.waiting()) == tasks)
+        self._occupants = {task.executor: task for task in self.gate.waiting()}
+        return reply
+
+    def _are_cases_waiting(self) -> bool:
+        return all(case.is_waiting() for case in self._cases.values()) and time.monotonic() - self._active_at > QUIET_SECONDS
+
+    def _inject(self, fault: Fault, victim: int) -> list[int]:
+        """Returns the victim, unless it stays."""
+        occupant = self._occupants.pop(victim)
+        if fault.kind == "crash":
+            self.gate.crash(occupant)
+        elif fault.kind == "evict":
+            self.session.evict(victim)
+            self._wait("the driver knows of the eviction", lambda: self._has_logged(f"Executor {victim} gets no more tasks"))
+        else:
+            deadline = time.monotonic() + SCALE_IN_SECONDS
+            removal, refusal = f"Removing executor {victim}, because it is idle", f"Executor {victim} is idle, but stays (?!.*TOO_SOON)"
+            self._wait("scale-in has decided", lambda: self._has_logged(f"{removal}|{refusal}") or time.monotonic() > deadline)
+            if not self._has_logged(removal):
+                self.report.counts["executors kept by scale-in"] += 1
+                return []
+        if fault.kind == "crash" or not fault.overlaps:
+            self._wait(f"executor {victim} has left", lambda: self._has_left(victim))
+        self.report.counts[f"faults: {fault.kind}"] += 1
+        return [victim]
+
+    def _has_left(self, executor: int) -> bool:
+        # The DAG scheduler logs the loss later if a rollback waits for a task that is held here.
+        return self._has_logged(f"(Lost executor|Executor) {executor} on ")
+
+    def _has_logged(self, pattern: str) -> bool:
+        """Searches the log of the current round."""
+        return bool(re.search(pattern, self.session.log(self._log_start)))
+
+    def _wait(self, what: str, condition: Callable[[], bool]) -> None:
+        """Lets the cases advance in the meantime."""
+        deadline = time.monotonic() + TIMEOUT
+        while True:
+            for case in self._cases.values():
+                case.advance()
+            for task in self.gate.waiting():
+                if not self._must_wait(task):
+                    self._active_at = time.monotonic()
+                    self.gate.release(task)
+            if condition():
+                return
+            assert time.monotonic() < deadline, f"timed out waiting until {what}"
+            time.sleep(0.05)
+
+    def _must_wait(self, task: Task) -> bool:
+        name, _, stage = task.label.partition("/")
+        if name in self._cases and self._occupants:
+            return self._cases[name].hold(task, stage, min(self._occupants), next(iter(self._victims), None))
+        return self._occupants.get(task.executor) is task
