@@ -15,13 +15,14 @@ check_oldest_rust() (
 )
 check_oldest_rust
 
-# check_feature FEATURE: with that feature alone, the library has no warning or broken link, and has the released API.
+# check_feature FEATURE: with that feature alone, the library has no warning or broken link.
 check_feature() {
-  local only=(--locked --package evenkeel-released --no-default-features --features "$1")
+  local only=(--locked --package evenkeel --features "$1")
   cargo clippy "${only[@]}" -- -D warnings
-  RUSTDOCFLAGS="-D warnings" cargo doc "${only[@]}" --package evenkeel --no-deps
+  RUSTDOCFLAGS="-D warnings" cargo doc "${only[@]}" --no-deps
 }
-for feature in '' backend driver fake file http kube kubernetes openapi operator page process; do check_feature "$feature"; done
+# `kube` alone does not build, because its user selects the Kubernetes version. `kubernetes` adds only that selection.
+for feature in '' backend driver fake file http kubernetes openapi process timeline; do check_feature "$feature"; done
 
 macos=aarch64-apple-darwin windows=x86_64-pc-windows-gnu
 rustup target add "$macos" "$windows"
@@ -35,7 +36,7 @@ cargo check --locked --target "$macos" --package evenkeel-cli --all-targets
 
 # `process` enables tokio's multi-threaded runtime. Enabling it in both checks lets them share their dependencies.
 library=(cargo check --locked --target "$windows" --package evenkeel --features tokio/rt-multi-thread
-  --features "backend,fake,file,http,kubernetes,operator,page")
+  --features "backend,fake,file,http,kubernetes,timeline")
 "${library[@]}"
 
 # With `process`, the build must fail with the explanation and no other error.

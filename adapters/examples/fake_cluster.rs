@@ -5,9 +5,12 @@
 //! ```
 
 use evenkeel::{
-    core::input::{Outcome, Phase, WatchEvent},
+    core::{
+        input::Phase,
+        observed::{Outcome, WatchEvent},
+    },
     fake::{FakeCluster, Fault, FaultProfile, Kind, Rate, Verb, World, WorldConfig},
-    port::{Cluster as _, ListParams, Request},
+    port::{Cluster as _, Inspect as _, ListParams, Request},
 };
 use futures::StreamExt as _;
 use std::time::Duration;
@@ -42,9 +45,10 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let cluster = FakeCluster::new(world, "demo");
 
     // List to get a revision to watch from, then create three pods.
-    let mut from = cluster.list(ListParams::default()).await?.revision;
+    let timeout = Duration::from_secs(30);
+    let mut from = cluster.list(ListParams::default(), timeout).await?.revision;
     for name in ["one", "two", "three"] {
-        let outcome = cluster.execute(create(name)).await;
+        let outcome = cluster.submit(create(name)).await;
         println!("create {name}: {}", describe(&outcome));
     }
 
@@ -53,7 +57,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     for _ in 0..2 {
         println!(
             "create four: {}",
-            describe(&cluster.execute(create("four")).await)
+            describe(&cluster.submit(create("four")).await)
         );
     }
 
@@ -77,7 +81,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
                 }
                 WatchEvent::Bookmark(revision) => from = revision,
                 WatchEvent::Undecodable(name) => println!("{name} could not be decoded"),
-                WatchEvent::Ended(_) => {}
+                _ => {}
             }
         }
     }

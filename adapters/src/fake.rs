@@ -92,7 +92,3 @@
 //!   receive events immediately.
 
 pub use evenkeel_fake::*;
-
-// An old name.
-#[doc(hidden)]
-pub use evenkeel_fake::StartFault as StartTrouble;

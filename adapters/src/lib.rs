@@ -38,9 +38,7 @@
 //! | `driver` | running a fleet file, as `evenkeel run` does; includes `fake` and `http` |
 //! | `operator` | the internals of `evenkeel operator`; includes `driver` and `kube`; not a stable API |
 //! | `timeline` | flight records rendered as HTML pages |
-//! | `page` | the older name of `timeline` |
 //! | `openapi` | the generator of the control API's OpenAPI document; not a stable API |
-//! | `mutants` | nothing; kept for programs that enable it |
 //!
 //! `core` makes the decisions, without side effects. An engine needs its types, but none of its
 //! functions.
@@ -75,7 +73,7 @@ pub mod process;
 pub mod runtime;
 pub mod status;
 pub mod template;
-#[cfg(feature = "page")]
+#[cfg(feature = "timeline")]
 pub mod timeline;
 
 pub use evenkeel_api as api;
@@ -84,15 +82,9 @@ pub use evenkeel_core::work;
 #[cfg(feature = "operator")]
 #[doc(hidden)]
 pub use evenkeel_operator as operator;
-// The command and the simulator use these. `words` is the earlier name of `messages`.
+// The command and the simulator use these.
 #[doc(hidden)]
-pub use evenkeel_runtime::{pool, status_lines as messages, status_lines as words};
-// The earlier names of modules.
-#[doc(hidden)]
-pub use self::{explanations as meaning, runtime as shell};
-#[cfg(feature = "page")]
-#[doc(hidden)]
-pub use timeline as page;
+pub use evenkeel_runtime::{pool, status_lines as messages};
 
 #[cfg(feature = "fake")]
 #[doc(no_inline)]

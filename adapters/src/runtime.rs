@@ -49,7 +49,7 @@
 //! - Notices are buffered without limit if the engine reads them slowly.
 //! - A panic in the controller or an adapter makes [`Running::finished`] return an error.
 //!
-//! The runtime's `tracing` targets start with `evenkeel::shell`.
+//! The runtime's `tracing` targets start with `evenkeel::runtime`.
 
 #[doc(no_inline)]
 pub use crate::{
@@ -64,6 +64,6 @@ pub use evenkeel_runtime::{
 // The simulator and the command use these. Engines do not need them.
 #[doc(hidden)]
 pub use evenkeel_runtime::{
-    LeaseKeeper, LeaseStep, RequestMaker, Steps, always_ours, as_said, compat::*, keeper_of,
-    kept_targets, memory_of, open_record, with_default_pod_names,
+    LeaseKeeper, LeaseStep, RequestMaker, Steps, always_ours, as_said, keeper_of, kept_targets,
+    memory_of, open_record, with_default_pod_names,
 };

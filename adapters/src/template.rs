@@ -22,8 +22,6 @@
 //! # Ok::<(), evenkeel::template::TemplateError>(())
 //! ```
 
-#[allow(deprecated, reason = "keeps the old name")]
-pub use evenkeel_port::compat::Place;
 pub use evenkeel_port::template::{
     CLAIM_PATH, ClaimMount, ClaimPathError, FieldPath, PodContext, PodTemplate, ShortResources,
     ShortTemplate, Template, TemplateError, TemplateProblem, Templates, names, object, path,

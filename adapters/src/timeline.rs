@@ -21,7 +21,3 @@
 //! ```
 
 pub use evenkeel_timeline::*;
-
-// Old names.
-#[doc(hidden)]
-pub use evenkeel_timeline::{VerdictKind as Standing, WriteError as NotWritten};

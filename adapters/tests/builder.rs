@@ -4,7 +4,7 @@ use crate::on_fake::{at_target, healthy_cluster, no_engine, template_of};
 use evenkeel::{
     Fleet, FleetBuilder, PodTemplate,
     core::{Span, input::DesiredGroup},
-    shell::GroupSpec,
+    runtime::GroupSpec,
     template::Templates,
 };
 use serde_json::json;

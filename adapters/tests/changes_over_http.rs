@@ -184,7 +184,7 @@ async fn group_is_added_updated_and_removed_with_full_spec() {
         record.contains("\n{\"knobs\":"),
         "the groups' config is recorded"
     );
-    evenkeel::shell::replay(record.as_bytes()).expect("the replay matches");
+    evenkeel::runtime::replay(record.as_bytes()).expect("the replay matches");
     let past = api.get("/v1/past").await;
     let summary = past["verdict"]["says"].as_str().expect("a sentence");
     assert!(
@@ -196,7 +196,7 @@ async fn group_is_added_updated_and_removed_with_full_spec() {
 #[tokio::test]
 async fn scale_down_and_release_are_atomic() {
     let mut config = WorldConfig::default();
-    config.fault_profile_mut().start = evenkeel::core::Span(3000);
+    config.fault_profile.start = evenkeel::core::Span(3000);
     let mut api = serve_on(
         FakeCluster::new(World::new(config), "demo"),
         Options::default(),

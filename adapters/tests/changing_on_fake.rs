@@ -6,10 +6,10 @@ use evenkeel::{
     core::{ExecutorId, Span, input::Shutdown},
     fake::FakeCluster,
     port::{Cluster, LeaseRequest, ListParams},
-    shell::{self, AddError, FleetBuilder, GroupError, GroupSpec, ScaleError},
+    runtime::{self, AddError, FleetBuilder, GroupError, GroupSpec, ScaleError},
 };
 use serde_json::json;
-use std::{collections::BTreeSet, sync::Arc};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 fn template(image: &str) -> PodTemplate {
     template_of(json!({"containers": [{"name": "main", "image": image}]}))
@@ -159,10 +159,10 @@ async fn next_controller_continues_a_rollout() {
         .await
         .expect("the request succeeds");
     let pods = cluster
-        .list(ListParams::default())
+        .list(ListParams::default(), Duration::MAX)
         .await
         .expect("the request succeeds");
-    let pods = shell::as_said(&lease.expect("the object exists"), pods).pods;
+    let pods = runtime::as_said(&lease.expect("the object exists"), pods).pods;
     for labels in pods.iter().map(|pod| &pod.labels) {
         let id: ExecutorId = labels
             .executor
@@ -224,14 +224,14 @@ async fn in_memory_record_keeps_newest_entries() {
             .expect("the record is enabled");
         let mut record = Vec::new();
         flight.write_to(&mut record).expect("memory");
-        let is_complete = shell::open_record(&*record)
+        let is_complete = runtime::open_record(&*record)
             .expect("a record")
             .0
             .start
             .is_none();
         assert_eq!(is_complete, max_bytes == 64 << 20);
         // The record replays identically, wherever it starts.
-        let replayed = shell::replay(&*record).expect("the replay matches");
+        let replayed = runtime::replay(&*record).expect("the replay matches");
         assert!(replayed.steps > 10 && !replayed.truncated);
     }
     let (cluster, builder) = fleet();

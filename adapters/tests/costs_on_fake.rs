@@ -13,7 +13,7 @@ use evenkeel::{
         plan::Unmet,
     },
     fake::{Exit, FakeCluster},
-    shell::Diagnostic,
+    runtime::Diagnostic,
 };
 use serde_json::json;
 use std::{sync::Arc, time::Duration};

@@ -9,7 +9,7 @@ use evenkeel::{
         config::RollPolicy,
         output::{Cause, Notice},
     },
-    shell::Disruption,
+    runtime::Disruption,
 };
 use std::time::Duration;
 use tokio::time::{Instant, timeout};

@@ -11,7 +11,7 @@ use evenkeel::{
         plan::{Finding, Unmet},
     },
     fake::{FakeCluster, Kind, Quota, Verb},
-    shell::{GroupError, StartError},
+    runtime::{GroupError, StartError},
     template::ClaimPathError,
 };
 use serde_json::{Value, json};

@@ -6,7 +6,7 @@ use evenkeel::{
     core::{ExecutorId, input::Shutdown, output::Notice},
     fake::{FakeCluster, FaultProfile, World, WorldConfig},
     port::{Cluster, LeaseError, LeaseRequest},
-    shell::{ScaleError, StartError},
+    runtime::{ScaleError, StartError},
 };
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 

@@ -9,7 +9,7 @@ use evenkeel::{
         input::Shutdown,
     },
     fake::{FakeCluster, FaultProfile, World, WorldConfig},
-    shell::Diagnostic,
+    runtime::Diagnostic,
 };
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep, timeout};

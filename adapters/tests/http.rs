@@ -468,7 +468,7 @@ async fn executors_and_their_history_are_served() {
 
     let (_, head, record) = api.request("GET /v1/flight", "", "").await;
     assert!(head.contains("attachment; filename=\"demo.flight.jsonl\""));
-    evenkeel::shell::replay(record.as_bytes()).expect("a flight record");
+    evenkeel::runtime::replay(record.as_bytes()).expect("a flight record");
     let past = api.get("/v1/past").await;
     assert_eq!(past["groups"][0]["name"], "small");
 }
@@ -476,7 +476,7 @@ async fn executors_and_their_history_are_served() {
 #[tokio::test]
 async fn pending_reasons_quote_the_cluster() {
     let mut world = WorldConfig::default();
-    world.fault_profile_mut().pull_errors = Percent::new(100);
+    world.fault_profile.pull_errors = Percent::new(100);
     let api = serve_world(world, Options::default()).await;
     let get_reasons = async || {
         let fleet = api.get("/v1/fleet").await;

@@ -1,11 +1,11 @@
 //! A write that waits for the cluster's rate limit is not sent once the lease is lost (LIVE-1).
 
-use crate::on_fake::{delegate_to_fake, healthy_cluster, no_engine, template};
+use crate::on_fake::{healthy_cluster, no_engine, template};
 use evenkeel::{
     Event, Fleet,
-    core::input::{Outcome, Refusal},
+    core::observed::{Outcome, Refusal},
     fake::{FakeCluster, World},
-    port::Request,
+    port::{AvoidedNodes, Cluster, Request, Wrapper, async_trait},
 };
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
@@ -15,15 +15,17 @@ struct RateLimited {
     fake: FakeCluster,
 }
 
-delegate_to_fake!(RateLimited, fake, {
-    async fn ready(&self) {
-        sleep(Duration::from_secs(11)).await;
+#[async_trait]
+impl Wrapper for RateLimited {
+    fn inner(&self) -> &dyn Cluster {
+        &self.fake
     }
 
-    async fn execute(&self, request: Request) -> Outcome {
-        self.fake.execute(request).await
+    async fn prepare(&self, request: Request, _: &AvoidedNodes) -> Request {
+        sleep(Duration::from_secs(11)).await;
+        request
     }
-});
+}
 
 /// Applies `change` while the first create waits. Returns its outcome and the number of pods.
 async fn first_create(change: impl FnOnce(&mut World)) -> (Outcome, usize) {

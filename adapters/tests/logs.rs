@@ -1,16 +1,13 @@
 //! Executor logs: read from a mock Kubernetes API server, and served over the control API.
 
-use crate::{
-    http::{TestServer, serve, serve_through},
-    on_fake::delegate_to_fake,
-};
+use crate::http::{TestServer, serve, serve_through};
 use evenkeel::{
     Event,
-    core::{input::Outcome, output::Notice},
+    core::output::Notice,
     fake::{FakeCluster, World, WorldConfig},
     http::Options,
     kube::{KubeCluster, KubeOptions},
-    port::{Cluster, LogError, LogParams, LogText, Request},
+    port::{Cluster, Inspect, LogError, LogParams, LogText, Wrapper, async_trait},
 };
 use futures::{StreamExt, TryStreamExt, stream};
 use std::{
@@ -203,11 +200,19 @@ struct ClusterWithLogs(FakeCluster, String);
 
 const ENDLESS: &str = "for ever";
 
-delegate_to_fake!(ClusterWithLogs, 0, {
-    async fn execute(&self, request: Request) -> Outcome {
-        self.0.execute(request).await
+#[async_trait]
+impl Wrapper for ClusterWithLogs {
+    fn inner(&self) -> &dyn Cluster {
+        &self.0
     }
 
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl Inspect for ClusterWithLogs {
     async fn log_tail(&self, _: &str) -> Option<String> {
         Some(self.1.clone())
     }
@@ -220,7 +225,7 @@ delegate_to_fake!(ClusterWithLogs, 0, {
             (false, _) => Ok(text.boxed()),
         }
     }
-});
+}
 
 /// Starts two executors with the log `written`, and requests to follow the log of the first.
 async fn follow(written: &str) -> (TestServer, String, UnixStream) {

@@ -41,3 +41,4 @@ mod validation;
 mod waiting_on_fake;
 mod work_over_http;
 mod workers_on_fake;
+mod wrapper;

@@ -1,7 +1,7 @@
 //! A fleet on the fake cluster whose pods and claims lose their labels (SEE-4) or their owner
 //! (LIVE-3).
 
-use crate::on_fake::{at_target, delegate_to_fake, healthy_cluster, no_engine, start, template};
+use crate::on_fake::{at_target, healthy_cluster, no_engine, start, template};
 use evenkeel::{
     Fleet, Running,
     api::pod::OwnerReference,
@@ -9,10 +9,10 @@ use evenkeel::{
         Config,
         config::Claims,
         details::{Problem, Reason},
-        input::{Failure, Outcome},
+        input::Failure,
     },
     fake::FakeCluster,
-    port::Request,
+    port::{Cluster, Ownership, Wrapper, async_trait},
 };
 use std::{
     sync::{Arc, Mutex},
@@ -68,13 +68,21 @@ struct WithOwner {
     owner: Mutex<Result<Option<OwnerReference>, Failure>>,
 }
 
-delegate_to_fake!(WithOwner, fake, {
-    async fn execute(&self, request: Request) -> Outcome {
-        self.fake.execute(request).await
+#[async_trait]
+impl Wrapper for WithOwner {
+    fn inner(&self) -> &dyn Cluster {
+        &self.fake
     }
 
+    fn ownership(&self) -> Option<&dyn Ownership> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl Ownership for WithOwner {
     fn take_ownerless(&self) -> bool {
-        Cluster::take_ownerless(&self.fake)
+        self.fake.take_ownerless()
     }
 
     async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
@@ -84,7 +92,7 @@ delegate_to_fake!(WithOwner, fake, {
     async fn owner_now(&self, _: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {
         self.owner.lock().expect("no panic").clone()
     }
-});
+}
 
 impl WithOwner {
     /// Starts a fleet of two executors with claims, and waits until it is at its target.

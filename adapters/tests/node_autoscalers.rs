@@ -1,12 +1,12 @@
 //! Checks executors' pods against the rules of Karpenter 1.14 and the Cluster Autoscaler 1.36 with
 //! default flags (GROW-7, SPOT). The functions at the top model those rules.
 
-use crate::on_fake::{at_target, delegate_to_fake, healthy_cluster, no_engine, template, worker};
+use crate::on_fake::{at_target, healthy_cluster, no_engine, template, worker};
 use evenkeel::{
     Event, Fleet, Running,
-    core::{Config, ExecutorId, input::Outcome, output::Notice},
+    core::{Config, ExecutorId, observed::Outcome, output::Notice},
     fake::FakeCluster,
-    port::Request,
+    port::{AvoidedNodes, Cluster, Request, Wrapper, async_trait},
     template::PodTemplate,
 };
 use serde_json::{Value, json};
@@ -67,23 +67,32 @@ fn cluster_autoscaler_evicts(pod: &Value) -> bool {
 /// A fake cluster that records the pods that it is asked to create.
 struct Recording {
     fake: FakeCluster,
-    has_karpenter: bool,
+    /// Whether to choose the affinity that `KubeCluster` chooses if it detects Karpenter.
+    only_prefers: bool,
     pods: Mutex<Vec<Value>>,
 }
 
-delegate_to_fake!(Recording, fake, {
-    async fn execute(&self, request: Request) -> Outcome {
+#[async_trait]
+impl Wrapper for Recording {
+    fn inner(&self) -> &dyn Cluster {
+        &self.fake
+    }
+
+    async fn submit(&self, request: Request) -> Outcome {
         if let Request::Create { manifest, .. } = &request {
             let pod = serde_json::from_str(manifest).expect("the manifest is JSON");
             self.pods.lock().expect("no panic").push(pod);
         }
-        self.fake.execute(request).await
+        self.fake.submit(request).await
     }
 
-    async fn has_karpenter(&self) -> bool {
-        self.has_karpenter
+    async fn prepare(&self, request: Request, avoid: &AvoidedNodes) -> Request {
+        match self.only_prefers && !avoid.is_replacement {
+            true => request.with_deprioritized_nodes(&avoid.nodes),
+            false => self.fake.prepare(request, avoid).await,
+        }
     }
-});
+}
 
 impl Recording {
     fn take_pods(&self) -> Vec<Value> {
@@ -93,10 +102,10 @@ impl Recording {
 
 /// Fails executors on one node until it is avoided, then adds two executors. Returns the pod that
 /// replaced the last failure, and the two additional pods.
-async fn pods_while_a_node_is_avoided(has_karpenter: bool) -> (Value, Vec<Value>) {
+async fn pods_while_a_node_is_avoided(only_prefers: bool) -> (Value, Vec<Value>) {
     let cluster = Arc::new(Recording {
         fake: healthy_cluster(),
-        has_karpenter,
+        only_prefers,
         pods: Mutex::default(),
     });
     let builder = Fleet::builder("demo").config(no_engine());

@@ -1,15 +1,13 @@
 //! Node avoidance, zone spreading, and annotations that protect busy executors from node
 //! autoscalers (GROW-7, SPOT), on the fake cluster.
 
-use crate::on_fake::{
-    at_target, delegate_to_fake, healthy_cluster, no_engine, start, template_of, worker,
-};
+use crate::on_fake::{at_target, healthy_cluster, no_engine, start, template_of, worker};
 use evenkeel::{
     Event, Fleet,
     api::labels,
-    core::{Uid, input::Outcome, output::Notice},
+    core::{observed::Outcome, output::Notice},
     fake::{FakeCluster, World, WorldConfig},
-    port::Request,
+    port::{Cluster, Request, Wrapper, async_trait},
 };
 use serde_json::json;
 use std::{
@@ -91,7 +89,7 @@ async fn node_with_repeated_failures_is_excluded() {
 #[tokio::test(start_paused = true)]
 async fn excluded_node_is_used_if_no_other_has_room() {
     let mut world = WorldConfig::default();
-    let profile = world.fault_profile_mut();
+    let profile = &mut world.fault_profile;
     (profile.nodes, profile.node_pods) = (2, 1);
     let cluster = FakeCluster::new(World::new(world), "demo");
     let mut config = no_engine();
@@ -165,23 +163,21 @@ struct FirstPatchHangs {
     patches: AtomicUsize,
 }
 
-delegate_to_fake!(FirstPatchHangs, fake, {
-    async fn execute(&self, request: Request) -> Outcome {
-        self.fake.execute(request).await
+#[async_trait]
+impl Wrapper for FirstPatchHangs {
+    fn inner(&self) -> &dyn Cluster {
+        &self.fake
     }
 
-    async fn annotate(
-        &self,
-        pod: &str,
-        uid: &Uid,
-        annotations: &[(&'static str, Option<&'static str>)],
-    ) -> Outcome {
-        if self.patches.fetch_add(1, Ordering::SeqCst) == 0 {
+    async fn submit(&self, request: Request) -> Outcome {
+        if matches!(request, Request::Annotate { .. })
+            && self.patches.fetch_add(1, Ordering::SeqCst) == 0
+        {
             std::future::pending::<()>().await;
         }
-        self.fake.annotate(pod, uid, annotations).await
+        self.fake.submit(request).await
     }
-});
+}
 
 #[tokio::test(start_paused = true)]
 async fn annotations_are_updated_after_a_patch_hangs() {

@@ -6,7 +6,7 @@ use evenkeel::{
     Fleet, PodTemplate, Running,
     core::{ExecutorId, input::Shutdown, plan::Finding},
     fake::{FakeCluster, Fault, Kind, Verb},
-    shell::Identity,
+    runtime::Identity,
 };
 use serde_json::json;
 use std::{sync::Arc, time::Duration};

@@ -1,13 +1,13 @@
 //! A fleet on the fake cluster whose owner object is recreated or deleted (LIVE-3).
 
-use crate::on_fake::{at_target, delegate_to_fake, healthy_cluster, no_engine, template};
+use crate::on_fake::{at_target, healthy_cluster, no_engine, template};
 use evenkeel::{
     Event, Fleet, Running,
     api::pod::OwnerReference,
-    core::{input::Outcome, plan::Unmet},
+    core::{input::Failure, plan::Unmet},
     fake::FakeCluster,
-    port::Request,
-    shell::Diagnostic,
+    port::{Cluster, Ownership, Wrapper, async_trait},
+    runtime::Diagnostic,
 };
 use std::{
     sync::{Arc, Mutex},
@@ -21,15 +21,31 @@ struct Owned {
     uid: Mutex<Option<&'static str>>,
 }
 
-delegate_to_fake!(Owned, fake, {
-    async fn execute(&self, request: Request) -> Outcome {
-        self.fake.execute(request).await
+#[async_trait]
+impl Wrapper for Owned {
+    fn inner(&self) -> &dyn Cluster {
+        &self.fake
+    }
+
+    fn ownership(&self) -> Option<&dyn Ownership> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl Ownership for Owned {
+    fn take_ownerless(&self) -> bool {
+        false
+    }
+
+    async fn own(&self, _: &OwnerReference) -> Result<(), Failure> {
+        Ok(())
     }
 
     async fn owner_now(&self, _: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {
         Ok(self.uid.lock().expect("no panic").map(app))
     }
-});
+}
 
 fn app(uid: &str) -> OwnerReference {
     OwnerReference {

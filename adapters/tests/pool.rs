@@ -5,7 +5,7 @@ use crate::{http::serve, on_fake::template};
 use evenkeel::{
     core::config::GroupConfig,
     http::{Options, PoolUser},
-    shell::GroupSpec,
+    runtime::GroupSpec,
 };
 use serde_json::{Value, json};
 use std::{net::SocketAddr, time::Duration};

@@ -1,16 +1,17 @@
 //! Fleets in a namespace that enforces the `restricted` Pod Security Standard. Pods of generated
 //! templates are adjusted automatically.
 
-use crate::on_fake::{delegate_to_fake, healthy_cluster, no_engine, template};
+use crate::on_fake::{healthy_cluster, no_engine, template};
 use evenkeel::{
     Event, Fleet, PodTemplate, Running,
     core::{
         Span,
-        input::{Failure, Outcome, Refusal},
+        input::Failure,
+        observed::{Outcome, Refusal},
         output::{Action, Notice},
     },
     fake::FakeCluster,
-    port::Request,
+    port::{Cluster, Request, Wrapper, async_trait},
     template::ShortTemplate,
 };
 use std::{
@@ -34,8 +35,13 @@ struct Enforced {
 const VIOLATION: &str =
     r#"pods "p" is forbidden: violates PodSecurity "restricted:latest": runAsNonRoot != true"#;
 
-delegate_to_fake!(Enforced, fake, {
-    async fn execute(&self, request: Request) -> Outcome {
+#[async_trait]
+impl Wrapper for Enforced {
+    fn inner(&self) -> &dyn Cluster {
+        &self.fake
+    }
+
+    async fn submit(&self, request: Request) -> Outcome {
         if let Request::Create { manifest, .. } = &request {
             sleep(self.latency).await;
             if !manifest.contains(r#""runAsNonRoot":true"#) {
@@ -43,9 +49,9 @@ delegate_to_fake!(Enforced, fake, {
                 return Outcome::Refused(Refusal::Forbidden(VIOLATION.into()));
             }
         }
-        self.fake.execute(request).await
+        self.fake.submit(request).await
     }
-});
+}
 
 fn start(latency: Duration, target: u64, template: PodTemplate) -> (Running, Arc<Enforced>) {
     start_within(Span::seconds(30), latency, target, template)
@@ -131,7 +137,7 @@ async fn first_outcome(latency: Duration, request_timeout: Span) -> (Outcome, Du
 #[tokio::test(start_paused = true)]
 async fn both_attempts_share_one_request_timeout() {
     let (outcome, took) = first_outcome(Duration::from_secs(6), Span::seconds(10)).await;
-    assert_eq!(outcome, Outcome::Unclear(Failure::TimedOut));
+    assert_eq!(outcome, Outcome::Unclear(Failure::TimedOut.into()));
     assert_eq!(took.as_secs(), 10);
     // The second attempt is not started after the action's deadline (LIVE-1).
     let (outcome, took) = first_outcome(Duration::from_secs(20), Span::seconds(30)).await;

@@ -5,7 +5,7 @@ use evenkeel::{
     Fleet, PodTemplate, Running,
     core::details::Reason,
     fake::{FakeCluster, Quota, World, WorldConfig},
-    shell::GroupSpec,
+    runtime::GroupSpec,
 };
 use serde_json::json;
 use std::{sync::Arc, time::Duration};
@@ -101,7 +101,7 @@ async fn max_unavailable_lets_a_rollout_pass_a_full_quota() {
 #[tokio::test(start_paused = true)]
 async fn max_unavailable_lets_a_rollout_pass_a_full_cluster() {
     let mut config = WorldConfig::default();
-    let profile = config.fault_profile_mut();
+    let profile = &mut config.fault_profile;
     (profile.nodes, profile.node_pods) = (1, 3);
     assert_needs_max_unavailable(&FakeCluster::new(World::new(config), "demo")).await;
 }

@@ -5,17 +5,17 @@ use evenkeel::{
     Fleet, FleetBuilder, Running,
     api::pod::OwnerReference,
     core::{
-        Revision, Span,
-        input::{Failure, Listing, Outcome, Shutdown, WatchEnd, WatchEvent},
+        Span,
+        input::{Failure, Shutdown},
+        observed::Outcome,
         plan::Unmet,
     },
     fake::FakeCluster,
-    port::{Cluster, Lease, LeaseError, LeaseRequest, ListParams, Request},
-    shell::{Diagnostic, GroupSpec},
+    port::{Cluster, Lease, LeaseError, LeaseRequest, Request, Wrapper},
+    runtime::{Diagnostic, GroupSpec},
 };
-use futures::stream::BoxStream;
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeSet,
     future::pending,
     sync::{
         Arc,
@@ -37,24 +37,16 @@ struct Connection {
 }
 
 #[async_trait::async_trait]
-impl Cluster for Connection {
-    fn fleet(&self) -> &str {
-        self.fake.fleet()
+impl Wrapper for Connection {
+    fn inner(&self) -> &dyn Cluster {
+        &self.fake
     }
 
-    async fn list(&self, options: ListParams) -> Result<Listing, Failure> {
-        self.fake.list(options).await
-    }
-
-    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
-        self.fake.watch(from).await
-    }
-
-    async fn execute(&self, request: Request) -> Outcome {
+    async fn submit(&self, request: Request) -> Outcome {
         if self.is_cut.load(Ordering::SeqCst) {
             return pending().await;
         }
-        self.fake.execute(request).await
+        self.fake.submit(request).await
     }
 
     async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
@@ -64,10 +56,6 @@ impl Cluster for Connection {
             return Err(LeaseError::Failed(Failure::Unreachable));
         }
         self.fake.lease(request).await
-    }
-
-    fn calls(&self) -> BTreeMap<&'static str, u64> {
-        self.fake.calls()
     }
 }
 

@@ -8,7 +8,7 @@ use evenkeel::{
     core::{input::Shutdown, output::Notice},
     fake::FakeCluster,
     port::LeaseSpec,
-    shell,
+    runtime,
 };
 use flate2::read::GzDecoder;
 use jiff::Timestamp;
@@ -143,9 +143,9 @@ async fn state_of_version_0_1_is_adopted() {
 fn flight_record_that_starts_with_a_controller_of_0_1_replays() {
     let compressed = include_bytes!("left-by/0.1-flight.jsonl.gz");
     let record = || BufReader::new(GzDecoder::new(&compressed[..]));
-    let (head, _) = shell::open_record(record()).expect("a flight record");
+    let (head, _) = runtime::open_record(record()).expect("a flight record");
     assert!(head.start.is_some());
-    let replayed = shell::replay(record()).expect("the replay matches");
+    let replayed = runtime::replay(record()).expect("the replay matches");
     assert_eq!(replayed.steps, 59);
 }
 
@@ -155,9 +155,9 @@ fn flight_record_that_starts_with_a_controller_of_0_1_replays() {
 fn flight_record_replays_under_its_own_rules() {
     let compressed = include_bytes!("left-by/0.1-refusals.jsonl.gz");
     let record = || BufReader::new(GzDecoder::new(&compressed[..]));
-    let (head, _) = shell::open_record(record()).expect("a flight record");
+    let (head, _) = runtime::open_record(record()).expect("a flight record");
     assert_eq!(head.config.rules_version, 0);
-    let replayed = shell::replay(record()).expect("the replay matches");
+    let replayed = runtime::replay(record()).expect("the replay matches");
     assert_eq!(replayed.steps, 30);
 }
 
@@ -167,11 +167,11 @@ fn flight_record_replays_under_its_own_rules() {
 fn flight_record_of_0_2_1_replays_only_under_its_own_rules() {
     let compressed = include_bytes!("left-by/0.2.1-scale-in.jsonl.gz");
     let record = io::read_to_string(GzDecoder::new(&compressed[..])).expect("a gzip file");
-    let replayed = shell::replay(record.as_bytes()).expect("the replay matches");
+    let replayed = runtime::replay(record.as_bytes()).expect("the replay matches");
     assert_eq!(replayed.steps, 84);
 
     let current = format!(r#""rules_version":{}"#, Config::RULES_VERSION);
     let record = record.replacen(r#""rules_version":2"#, &current, 1);
-    let error = shell::replay(record.as_bytes()).expect_err("the current rules differ");
+    let error = runtime::replay(record.as_bytes()).expect_err("the current rules differ");
     assert!(error.to_string().contains("step 37"), "{error}");
 }

@@ -3,8 +3,6 @@
 //! Start from `Config::default()`. docs/reference/config.md lists each key with its
 //! [default](crate::defaults). A [`Span`] is a duration in milliseconds.
 
-pub use crate::compat::names::config::*;
-
 use crate::{
     input::Shutdown,
     service::Service,
@@ -129,7 +127,7 @@ pub struct ScaleUpConfig {
     pub request_timeout: Span,
     /// Maximum delay before a failed request is retried (SEE-4, GROW-4). The delay starts at one
     /// second and doubles.
-    #[serde(default = "crate::compat::rules::original_api_retry_max")]
+    #[serde(default = "crate::flight::rules::original_api_retry_max")]
     pub api_retry_max: Span,
     /// Maximum number of requested, created or pending executors in the fleet (GROW-2). `None`
     /// means no limit.

@@ -277,7 +277,7 @@ impl Controller {
     }
 
     /// Sets the config of the given groups. This makes no decisions by itself, so call
-    /// [`Self::handle`] immediately afterward. A flight record stores the new config together with
+    /// [`Self::observe`] immediately afterward. A flight record stores the new config together with
     /// that input.
     pub fn configure(&mut self, groups: &BTreeMap<Group, GroupConfig>) {
         if groups.is_empty() {

@@ -45,7 +45,7 @@ impl fmt::Display for Notice {
                     _ => None,
                 };
                 let detail = evidence.message.as_deref();
-                let detail = detail.or_else(|| Some(meaning()?.explanation()));
+                let detail = detail.or_else(|| Some(meaning()?.explanation));
                 let detail = detail.map(|text| format!(": {}", truncate(text)));
                 format!("lost {executor}: {cause}{}", detail.unwrap_or_default())
             }

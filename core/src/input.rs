@@ -1,11 +1,5 @@
-//! Controller inputs: timer wakeups, the engine's requests and reports, lease results, and events
-//! and responses from the cluster.
-//!
-//! [`Input`], [`Listing`], [`WatchEvent`], [`WatchEnd`], [`PodView`], [`Outcome`] and [`Refusal`]
-//! cannot grow. The controller converts them on entry to their extensible counterparts in
-//! [`observed`](crate::observed), which new code should use.
-
-pub use crate::compat::{input::*, names::input::*};
+//! The parts of a controller's inputs: the engine's requests and reports, lease results, and the
+//! details of pods and claims. [`Input`](crate::observed::Input) combines them.
 
 use crate::{
     output::Cause,
@@ -117,14 +111,6 @@ pub enum EngineReport {
 impl EngineReport {
     /// Name prefix of the metrics that the shell derives from the cluster.
     pub const CLUSTER: &str = "cluster/";
-    /// Metric that identifies the executor's zone: executors in the same zone have the same value
-    /// (SHRINK-2).
-    pub const ZONE: &str = "cluster/zone";
-    /// Metric that is non-zero while the executor's image is being pulled, for pods whose status
-    /// does not show the pull (GROW-6).
-    pub const PULLING: &str = "cluster/pulling";
-    /// Metric with the pod's own disk limit that the executor exceeded, in bytes (MORE).
-    pub const DISK_LIMIT: &str = "cluster/disk_limit";
 }
 
 /// The result of a request for the fleet's Lease.
@@ -320,7 +306,7 @@ pub struct ClaimView {
     /// `spec.resources.requests.storage`, or 0 if the claim's volume is permanently gone (phase
     /// Lost).
     pub bytes: u64,
-    /// The claim's age in milliseconds when it was observed; see [`PodView::age_ms`].
+    /// The claim's age in milliseconds when it was observed; see [`age_ms`](crate::observed::PodView::age_ms) of a pod.
     pub age_ms: u64,
     /// Whether the claim has a deletion timestamp.
     pub deleting: bool,

@@ -35,7 +35,6 @@
 //! - [`flight`] records inputs and outputs, and replays them.
 #![forbid(unsafe_code)]
 
-mod compat;
 pub mod config;
 pub mod controller;
 pub mod defaults;
@@ -43,10 +42,6 @@ pub mod details;
 #[doc(hidden)]
 pub mod display;
 mod duration;
-#[doc(hidden)]
-#[deprecated = "use `observed`"]
-#[path = "compat/encoded.rs"]
-pub mod encoded;
 pub mod ends;
 pub mod flight;
 pub mod input;
@@ -64,14 +59,10 @@ pub mod types;
 mod validate;
 pub mod work;
 
-/// The earlier name of [`types`].
-#[doc(no_inline)]
-pub use types as words;
-
 pub use config::Config;
 pub use controller::Controller;
 pub use details::Details;
-pub use input::Input;
+pub use observed::Input;
 pub use output::Output;
 pub use plan::{Plan, Status};
 pub use reconcile::{Desired, reconcile};

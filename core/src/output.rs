@@ -1,7 +1,5 @@
 //! The outputs of a controller: actions, requests, notices and the status.
 
-pub use crate::compat::names::output::*;
-
 use crate::{
     input::{Checkpoint, Phase},
     plan::{Finding, Status},

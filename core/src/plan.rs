@@ -1,6 +1,6 @@
 //! The result of a reconciliation: decisions, notices, the status, and when to reconcile again.
 
-pub use crate::{compat::names::plan::*, reasons::Unmet};
+pub use crate::reasons::Unmet;
 
 use crate::{
     input::Failure,

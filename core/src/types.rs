@@ -1,7 +1,5 @@
 //! Basic types: times, durations, ids and revisions.
 
-pub use crate::compat::names::types::*;
-
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use std::{
     fmt,

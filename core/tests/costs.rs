@@ -3,7 +3,8 @@
 use crate::harness::{FIRST_EXECUTOR, Harness, lease_held_with, pod};
 use evenkeel_core::{
     Input, Span,
-    input::{Checkpoint, EngineReport, LeaseResult, Phase, WatchEvent},
+    input::{Checkpoint, EngineReport, LeaseResult, Phase},
+    observed::WatchEvent,
     plan::Unmet,
 };
 use std::collections::BTreeMap;
@@ -15,9 +16,9 @@ fn idle_fleet(max_idle: Option<Span>) -> Harness {
     let mut harness =
         Harness::with_config(|config| config.costs.max_idle = max_idle, 1, Vec::new());
     harness.observe(pod(FIRST_EXECUTOR, 11, Phase::Running));
-    harness.send(Input::Engine(EngineReport::Registered(FIRST_EXECUTOR)));
+    harness.send(Input::from(EngineReport::Registered(FIRST_EXECUTOR)));
     let (executor, keep) = (FIRST_EXECUTOR, 0);
-    harness.send(Input::Engine(EngineReport::Idle { executor, keep }));
+    harness.send(Input::from(EngineReport::Idle { executor, keep }));
     harness
 }
 
@@ -97,7 +98,7 @@ fn usage_of_removed_groups_is_summed() {
         (0, 60_000)
     );
     harness.change_desired(|change| change.whole = Some(BTreeMap::new()));
-    harness.send(Input::Engine(EngineReport::Drained(FIRST_EXECUTOR)));
+    harness.send(Input::from(EngineReport::Drained(FIRST_EXECUTOR)));
     harness.send(Input::Watched {
         request: harness.watch,
         event: WatchEvent::Left(pod(FIRST_EXECUTOR, 20, Phase::Running)),

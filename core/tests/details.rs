@@ -1,12 +1,12 @@
-//! The precise reasons that accompany a status, and the encodings of inputs.
+//! The precise reasons that accompany a status.
 
 use crate::harness::{FIRST_EXECUTOR, Harness, done, enable_claims, pod};
 use evenkeel_core::{
     Config, Span,
     config::EngineMode,
     details::Reason,
-    input::{KillReason, Outcome, Phase, Refusal},
-    observed::Denial,
+    input::{KillReason, Phase},
+    observed::{Denial, Outcome, Refusal},
     plan::Unmet,
 };
 
@@ -37,7 +37,6 @@ fn each_limit_has_its_own_reason() {
     );
 }
 
-/// The cause survives any message, even one that suggests another cause.
 #[test]
 fn each_denial_has_its_own_reason() {
     for (denial, reason) in [
@@ -50,31 +49,13 @@ fn each_denial_has_its_own_reason() {
         (Denial::PriorityClassMissing, Reason::PriorityClassMissing),
         (Denial::RuntimeClassMissing, Reason::RuntimeClassMissing),
     ] {
-        for message in [
-            "",
-            "no",
-            r#"webhook "w""#,
-            Refusal::NO_OWNER,
-            "[permission] x",
-        ] {
-            let refusal = denial.refusal(message);
-            assert_eq!(refusal.denial(), Some((denial, message)));
-            let mut harness = Harness::start(1, Vec::new());
-            harness.respond(Outcome::Refused(refusal));
-            assert_eq!(reasons(&harness), (vec![Unmet::NotPermitted], vec![reason]));
-            let has_finding = !harness.controller.status().findings.is_empty();
-            assert_eq!(has_finding, denial == Denial::Permission);
-        }
+        let refusal = Refusal::NotPermitted(denial, "no".into());
+        let mut harness = Harness::start(1, Vec::new());
+        harness.respond(Outcome::Refused(refusal));
+        assert_eq!(reasons(&harness), (vec![Unmet::NotPermitted], vec![reason]));
+        let has_finding = !harness.controller.status().findings.is_empty();
+        assert_eq!(has_finding, denial == Denial::Permission);
     }
-}
-
-#[test]
-fn released_encoding_of_a_missing_owner_still_works() {
-    let recorded = r#"there is no Job "a" any more to own new executors"#;
-    let refusal = Refusal::NotPermitted(recorded.into());
-    assert_eq!(refusal.denial(), Some((Denial::OwnerMissing, recorded)));
-    let refusal = Denial::OwnerMissing.refusal("any wording");
-    assert!(matches!(refusal, Refusal::NotPermitted(text) if text.ends_with(Refusal::NO_OWNER)));
 }
 
 #[test]
@@ -114,7 +95,7 @@ fn old_pod_without_labels_is_foreign() {
     let mut harness = Harness::start(1, Vec::new());
     let mut view = pod(FIRST_EXECUTOR, 5, Phase::Running);
     (view.labels, view.age_ms) = (Default::default(), 60_000);
-    view.waiting.push("LabelsChanged".into());
+    view.conditions.labels_changed = true;
     harness.respond(Outcome::Exists(Some(Box::new(view))));
     assert_eq!(harness.lost()[0].1.name(), "create_rejected");
     assert_eq!(harness.deletes(), []);

@@ -1,11 +1,12 @@
 //! Checks that each row of the termination table is reported as specified, and generates
 //! docs/reference/causes.md from the table.
 
-use crate::harness::{FIRST_EXECUTOR, Harness, pod};
+use crate::harness::{FIRST_EXECUTOR, Harness, edited, pod};
 use evenkeel_core::{
     ExecutorId, Input,
     ends::{self, By, Example, Exit, ReportedAs, Shows, TABLE, When},
-    input::{ContainerView, EngineReport, Phase, PodView},
+    input::{ContainerView, EngineReport, Phase},
+    observed::PodView,
     output::{Cause, Evidence, Notice, Output},
 };
 use std::{collections::BTreeSet, fmt::Write as _, sync::Arc};
@@ -26,20 +27,19 @@ fn view(id: ExecutorId, revision: u64, example: &Example) -> PodView {
     // In this case the node reports the pod's reason only later.
     let has_reason = !example.taken_back;
     let disruption_message = example.disruption.map(|(_, message)| message);
-    PodView {
-        reason: text(example.reason.filter(|_| has_reason)),
-        message: text(example.message.filter(|_| has_reason))
-            .or_else(|| text(disruption_message.or(example.last_words))),
-        disruption: text(example.disruption.map(|(reason, _)| reason)),
-        main: match example.main {
+    edited(pod(id, revision, phase), |view| {
+        view.reason = text(example.reason.filter(|_| has_reason));
+        view.message = text(example.message.filter(|_| has_reason))
+            .or_else(|| text(disruption_message.or(example.last_words)));
+        view.disruption = text(example.disruption.map(|(reason, _)| reason));
+        view.main = match example.main {
             None if example.other_failed => Some(ContainerView::Running),
             main => main.map(terminated),
-        },
-        sidecar_failed: example.other_failed,
-        deleting: is_deleted.then_some(30),
-        ready: is_deleted && example.ready != Some(false),
-        ..pod(id, revision, phase)
-    }
+        };
+        view.sidecar_failed = example.other_failed;
+        view.deleting = is_deleted.then_some(30);
+        view.ready = is_deleted && example.ready != Some(false);
+    })
 }
 
 /// Terminates an executor as in the example, and returns the reported cause and evidence. If the
@@ -54,14 +54,13 @@ fn reported_loss(example: &Example) -> (Cause, Arc<Evidence>) {
     let refused = example.reason.is_some() && example.main.is_none();
     if example.ran.unwrap_or(!refused) {
         harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
-        harness.send(Input::Engine(EngineReport::Registered(FIRST_EXECUTOR)));
+        harness.send(Input::from(EngineReport::Registered(FIRST_EXECUTOR)));
     }
     if example.taken_back {
         let main = None;
-        harness.observe(PodView {
-            main,
-            ..pod(FIRST_EXECUTOR, 13, Phase::Running)
-        });
+        harness.observe(edited(pod(FIRST_EXECUTOR, 13, Phase::Running), |view| {
+            view.main = main
+        }));
     }
     harness.observe(view(FIRST_EXECUTOR, 14, example));
     harness.send(Input::Relist);
@@ -83,7 +82,7 @@ fn each_example_maps_to_its_row_and_cause() {
         let name = end.name;
         assert_eq!(
             cause.name(),
-            cause_name(end.reported_as()),
+            cause_name(end.reported_as),
             "{name}: {example:?}"
         );
         let failure = end.is_failure();
@@ -116,19 +115,17 @@ fn rows_have_unique_names_sources_and_examples() {
 fn pod_rejected_while_running_is_evicted() {
     let mut harness = Harness::start(1, Vec::new());
     harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
-    harness.send(Input::Engine(EngineReport::Registered(FIRST_EXECUTOR)));
-    let taken_back = PodView {
-        main: None,
-        ..pod(FIRST_EXECUTOR, 13, Phase::Running)
-    };
+    harness.send(Input::from(EngineReport::Registered(FIRST_EXECUTOR)));
+    let taken_back = edited(pod(FIRST_EXECUTOR, 13, Phase::Running), |view| {
+        view.main = None
+    });
     harness.observe(taken_back.clone());
     assert_eq!(harness.lost(), [], "the executor may still continue");
     let reason = "Error".into();
     let exit_code = 137;
-    harness.observe(PodView {
-        main: Some(ContainerView::Terminated { exit_code, reason }),
-        ..pod(FIRST_EXECUTOR, 14, Phase::Running)
-    });
+    harness.observe(edited(pod(FIRST_EXECUTOR, 14, Phase::Running), |view| {
+        view.main = Some(ContainerView::Terminated { exit_code, reason })
+    }));
     assert_eq!(harness.lost(), [(FIRST_EXECUTOR, Cause::Evicted)]);
 }
 
@@ -245,16 +242,16 @@ fn render_page() -> String {
             ("", shows) => shows,
             (when, _) => when.to_owned(),
         };
-        let failure = match (end.reported_as(), end.is_failure()) {
+        let failure = match (end.reported_as, end.is_failure()) {
             (ReportedAs::Completed(_), _) | (_, Some(false)) => "no",
             (_, Some(true)) => "yes",
             (_, None) => "as decided",
         };
-        let reported_as = match end.reported_as() {
-            ReportedAs::Decision | ReportedAs::Report => cause_name(end.reported_as()).to_owned(),
+        let reported_as = match end.reported_as {
+            ReportedAs::Decision | ReportedAs::Report => cause_name(end.reported_as).to_owned(),
             reported_as => format!("`{}`", cause_name(reported_as)),
         };
-        let (name, by, meaning) = (end.name, end.by.description(), end.explanation());
+        let (name, by, meaning) = (end.name, end.by.description(), end.explanation);
         let _ = writeln!(
             page,
             "| `{name}` | {shows} | {by} | {reported_as} | {failure} | {meaning} |"

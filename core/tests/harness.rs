@@ -5,8 +5,9 @@ use evenkeel_core::{
     config::Claims,
     input::{
         Checkpoint, ClaimView, ContainerView, DesiredChange, DesiredGroup, Failure, Labels,
-        LeaseResult, Listing, Outcome, Phase, PodView, WatchEvent,
+        LeaseResult, Phase,
     },
+    observed::{Listing, Outcome, PodView, WatchEvent},
     output::{Action, Cause, Notice},
 };
 use std::collections::BTreeMap;
@@ -99,7 +100,7 @@ impl Harness {
     }
 
     pub fn send(&mut self, input: Input) {
-        self.controller.handle(self.now, input);
+        self.controller.observe(self.now, input);
         while let Some(output) = self.controller.poll() {
             if let Output::Watch { request, .. } = output {
                 self.watch = request;
@@ -138,12 +139,10 @@ impl Harness {
     }
 
     pub fn list_with(&mut self, revision: u64, pods: Vec<PodView>, claims: Vec<ClaimView>) {
-        self.respond_to_list(Ok(Listing {
-            revision: Revision::new(revision).expect("the revision should be non-zero"),
-            pods,
-            claims,
-            undecodable: Vec::new(),
-        }));
+        let revision = Revision::new(revision).expect("the revision should be non-zero");
+        let mut listing = Listing::new(revision, pods);
+        listing.claims = claims;
+        self.respond_to_list(Ok(listing));
     }
 
     pub fn respond_to_list(&mut self, outcome: Result<Listing, Failure>) {
@@ -154,7 +153,7 @@ impl Harness {
         self.send(Input::Listed {
             request: request_id.expect("a list should have been requested"),
             started: self.now,
-            outcome,
+            outcome: outcome.map_err(Into::into),
         });
     }
 
@@ -262,13 +261,15 @@ pub fn pod(id: ExecutorId, revision: u64, phase: Phase) -> PodView {
         template: Some(7),
     };
     let revision = Revision::new(revision).expect("the revision should be non-zero");
-    PodView {
-        phase,
-        node: Some("node-1".into()),
-        ready: phase == Phase::Running,
-        main,
-        ..PodView::accepted(id.pod_name(FLEET), labels, Uid::from("u-1"), revision)
-    }
+    edited(
+        PodView::accepted(id.pod_name(FLEET), labels, Uid::from("u-1"), revision),
+        |view| {
+            view.phase = phase;
+            view.node = Some("node-1".into());
+            view.ready = phase == Phase::Running;
+            view.main = main;
+        },
+    )
 }
 
 /// The id of the first executor that a harness creates.
@@ -285,4 +286,10 @@ pub fn count_creates(outputs: &[Output]) -> usize {
         )
     };
     outputs.iter().filter(create).count()
+}
+
+/// Returns `view` after `edit` has changed it.
+pub fn edited(mut view: PodView, edit: impl FnOnce(&mut PodView)) -> PodView {
+    edit(&mut view);
+    view
 }

@@ -1,10 +1,11 @@
 //! Checks that the cost of a decision depends on what has changed, not on the size of the fleet.
 
-use crate::harness::{Harness, count_creates, desired_groups, enable_claims, pod};
+use crate::harness::{Harness, count_creates, desired_groups, edited, enable_claims, pod};
 use evenkeel_core::{
     Config, Controller, ExecutorId, Input, Revision, Span, Uid,
     config::Shrink,
-    input::{ClaimView, DesiredChange, EngineReport, Phase, PodView, Shutdown, WatchEvent},
+    input::{ClaimView, DesiredChange, EngineReport, Phase, Shutdown},
+    observed::{PodView, WatchEvent},
 };
 use std::time::{Duration, Instant};
 
@@ -24,7 +25,7 @@ fn shortest(mut time: impl FnMut() -> Duration) -> Duration {
 fn measure_input(harness: &mut Harness, input: &Input) -> (Duration, usize) {
     let handle = |controller: &mut Controller| {
         let start = Instant::now();
-        controller.handle(harness.now, input.clone());
+        controller.observe(harness.now, input.clone());
         let outputs: Vec<_> = std::iter::from_fn(|| controller.poll()).collect();
         (start.elapsed(), outputs)
     };
@@ -41,10 +42,9 @@ fn target_input(target: u32) -> Input {
 }
 
 fn pod_view(sequence: u32, revision: u64, phase: Phase) -> PodView {
-    PodView {
-        uid: Uid::Uuid(sequence.into()),
-        ..pod(ExecutorId::new(1, sequence), revision, phase)
-    }
+    edited(pod(ExecutorId::new(1, sequence), revision, phase), |view| {
+        view.uid = Uid::Uuid(sequence.into())
+    })
 }
 
 /// Returns a fleet of `count` running, registered executors, after sending `report_for` for each.
@@ -58,9 +58,7 @@ fn running_fleet(count: u32, report_for: impl Fn(ExecutorId) -> EngineReport) ->
     for sequence in 1..=count {
         let id = ExecutorId::new(1, sequence);
         for report in [EngineReport::Registered(id), report_for(id)] {
-            harness
-                .controller
-                .handle(harness.now, Input::Engine(report));
+            harness.controller.observe(harness.now, Input::from(report));
         }
         while harness.controller.poll().is_some() {}
     }
@@ -117,7 +115,7 @@ fn planning_time_is_independent_of_fleet_size() {
 fn draining_fleet(count: u32) -> Harness {
     let mut harness = running_fleet(count, EngineReport::Busy);
     harness.change_desired(|change| change.shutdown = Some(Shutdown::Drain));
-    harness.send(Input::Engine(EngineReport::Drained(ExecutorId::new(1, 1))));
+    harness.send(Input::from(EngineReport::Drained(ExecutorId::new(1, 1))));
     harness
 }
 

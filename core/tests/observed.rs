@@ -1,15 +1,16 @@
-//! The extensible inputs and the closed ones convert to each other, and share one record format.
+//! How flight records store the inputs.
 
 use crate::harness::{FIRST_EXECUTOR, pod};
 use evenkeel_core::{
     ActionId, RequestId, Time,
-    input::{self, EngineReport, Failure, Phase},
+    input::{EngineReport, Failure, Phase},
     observed::{
         ClusterMetric, Denial, Input, Listing, Load, Outcome, PodView, Refusal, Report, Source,
         WatchEnd, WatchEvent, WorkReport, ZoneId,
     },
     work::WorkState,
 };
+use serde_json::json;
 
 fn answered(outcome: Outcome) -> Input {
     let action = ActionId(1);
@@ -22,7 +23,7 @@ fn watched(event: WatchEvent) -> Input {
 }
 
 fn pod_with_every_condition() -> PodView {
-    let mut view = PodView::from(pod(FIRST_EXECUTOR, 5, Phase::Pending));
+    let mut view = pod(FIRST_EXECUTOR, 5, Phase::Pending);
     let conditions = &mut view.conditions;
     conditions.waiting = vec!["ContainerCreating".into()];
     (conditions.pulling, conditions.queued) = (true, true);
@@ -73,23 +74,59 @@ fn examples() -> Vec<Input> {
 }
 
 #[test]
-fn conversions_lose_nothing() {
+fn inputs_are_read_as_they_were_written() {
     for example in examples() {
-        assert_eq!(Input::from(input::Input::from(example.clone())), example);
-    }
-}
-
-#[test]
-fn both_types_write_and_read_the_same_json() {
-    for example in examples() {
-        let closed = input::Input::from(example.clone());
-        let json = serde_json::to_string(&closed).expect("the input serializes");
-        assert_eq!(serde_json::to_string(&example).ok().as_ref(), Some(&json));
+        let json = serde_json::to_string(&example).expect("the input serializes");
         assert_eq!(serde_json::from_str::<Input>(&json).ok(), Some(example));
     }
 }
 
-/// Released programs and flight records contain these strings.
+/// The cause survives any message, even one that suggests another cause.
+#[test]
+fn each_denial_is_stored_with_any_message() {
+    use Denial::*;
+    for denial in [
+        Permission,
+        ServerNotReady,
+        WebhookFailing,
+        OwnerMissing,
+        LabelsChanged,
+        NoCapacity,
+        PriorityClassMissing,
+        RuntimeClassMissing,
+    ] {
+        for message in [
+            "",
+            "no",
+            r#"webhook "w""#,
+            "any more to own new executors",
+            "[permission] x",
+        ] {
+            let refusal = Refusal::NotPermitted(denial, message.into());
+            let json = serde_json::to_value(&refusal).expect("the refusal serializes");
+            assert_eq!(serde_json::from_value(json).ok(), Some(refusal));
+        }
+    }
+}
+
+fn stored_refusal(message: &str) -> Refusal {
+    serde_json::from_value(json!({"NotPermitted": message})).expect("a refusal")
+}
+
+#[test]
+fn released_encoding_of_a_missing_owner_still_works() {
+    let recorded = r#"there is no Job "a" any more to own new executors"#;
+    let expected = Refusal::NotPermitted(Denial::OwnerMissing, recorded.into());
+    assert_eq!(stored_refusal(recorded), expected);
+    let written = json!(Refusal::NotPermitted(
+        Denial::OwnerMissing,
+        "any wording".into()
+    ));
+    let written = written["NotPermitted"].as_str().expect("a message");
+    assert!(written.ends_with("any more to own new executors"));
+}
+
+/// Released flight records contain these strings.
 #[test]
 fn released_encodings_are_decoded() {
     let metric = |name: &str, value| {
@@ -106,9 +143,9 @@ fn released_encodings_are_decoded() {
     assert_eq!(metric("cluster/disk_limit", 9), limit);
     assert!(matches!(metric("memory", 9), Report::Engine(_)));
 
-    let refusal = input::Refusal::NotPermitted("[webhook_failing] no".into());
+    let refusal = stored_refusal("[webhook_failing] no");
     let expected = Refusal::NotPermitted(Denial::WebhookFailing, "no".into());
-    assert_eq!(Refusal::from(refusal), expected);
+    assert_eq!(refusal, expected);
 
     let mut view = pod(FIRST_EXECUTOR, 5, Phase::Pending);
     let entries = [
@@ -119,6 +156,6 @@ fn released_encodings_are_decoded() {
         "NodesLeftOut",
         "LabelsChanged",
     ];
-    view.waiting = entries.map(Into::into).into();
-    assert_eq!(PodView::from(view), pod_with_every_condition());
+    view.conditions = serde_json::from_value(json!(entries)).expect("conditions");
+    assert_eq!(view, pod_with_every_condition());
 }

@@ -2,15 +2,14 @@
 //! times and checkpoints.
 
 use crate::harness::{
-    FIRST_EXECUTOR, Harness, count_creates, done, enable_claims, lease_held, lease_held_with, pod,
+    FIRST_EXECUTOR, Harness, count_creates, done, edited, enable_claims, lease_held,
+    lease_held_with, pod,
 };
 use evenkeel_core::{
     Change, Config, ExecutorId, Input, Output, Span, Time, Uid,
     config::{FailurePolicy, GangSize},
-    input::{
-        Checkpoint, DesiredGroup, EngineReport, KillReason, LeaseResult, Outcome, Phase, PodView,
-        Refusal, Shutdown, WatchEnd, WatchEvent,
-    },
+    input::{Checkpoint, DesiredGroup, EngineReport, KillReason, LeaseResult, Phase, Shutdown},
+    observed::{Outcome, Refusal, WatchEnd, WatchEvent},
     output::{Action, Evidence, LeaseOperation, Notice},
     plan::{Finding, Unmet},
     reconcile,
@@ -61,10 +60,9 @@ fn earlier_disruption_appears_in_evidence() {
     let mut harness = Harness::start(1, Vec::new());
     harness.respond(done(11, Some("u-1")));
     harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
-    harness.observe(PodView {
-        disruption: Some("EvictionByEvictionAPI".into()),
-        ..pod(FIRST_EXECUTOR, 13, Phase::Running)
-    });
+    harness.observe(edited(pod(FIRST_EXECUTOR, 13, Phase::Running), |view| {
+        view.disruption = Some("EvictionByEvictionAPI".into())
+    }));
     harness.send(Input::Relist);
     harness.list(20, Vec::new());
     let reported = evidence(&harness);
@@ -248,7 +246,7 @@ fn missing_lease_is_reported_for_any_target() {
         let mut harness = with_expiring_lease();
         harness.set_target(1);
         harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
-        harness.send(Input::Engine(EngineReport::Registered(FIRST_EXECUTOR)));
+        harness.send(Input::from(EngineReport::Registered(FIRST_EXECUTOR)));
         assert!(!has_unmet(&harness, Unmet::NoLease));
         harness.send(Input::Lease(LeaseResult::Lost));
         harness.set_target(target);
@@ -329,10 +327,9 @@ fn ghost_pod_is_reported_once_and_cleared() {
     let mut harness = Harness::start(1, Vec::new());
     harness.respond(done(11, Some("u-1")));
     harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
-    let ghost = PodView {
-        uid: Uid::from("u-2"),
-        ..pod(FIRST_EXECUTOR, 13, Phase::Running)
-    };
+    let ghost = edited(pod(FIRST_EXECUTOR, 13, Phase::Running), |view| {
+        view.uid = Uid::from("u-2")
+    });
     harness.observe(ghost.clone());
     let finding = Finding::GhostPod(FIRST_EXECUTOR.pod_name("demo"));
     let ghost_notices = |outputs: &[Output]| {
@@ -363,10 +360,9 @@ fn ghost_pod_is_reported_once_and_cleared() {
 fn ghost_pod_clears_after_cluster_rollback() {
     const OLD: ExecutorId = ExecutorId::new(1, 1);
     let mut harness = Harness::start(1, vec![pod(OLD, 5, Phase::Running)]);
-    harness.observe(PodView {
-        uid: Uid::from("u-2"),
-        ..pod(OLD, 500, Phase::Running)
-    });
+    harness.observe(edited(pod(OLD, 500, Phase::Running), |view| {
+        view.uid = Uid::from("u-2")
+    }));
     harness.respond_to_latest_create(done(0, Some("u-1")));
     let has_ghost = |harness: &Harness| {
         let findings = &harness.controller.status().findings;
@@ -468,10 +464,9 @@ fn late_executor_without_its_claim_is_deleted() {
     const OLD: ExecutorId = ExecutorId::new(1, 1);
     let mut harness = Harness::with_config(enable_claims, 1, Vec::new());
     harness.take_outputs();
-    harness.observe(PodView {
-        claims: vec!["demo-claim-1-1".into()],
-        ..pod(OLD, 11, Phase::Pending)
-    });
+    harness.observe(edited(pod(OLD, 11, Phase::Pending), |view| {
+        view.claims = vec!["demo-claim-1-1".into()]
+    }));
     assert_eq!(deleted(&harness), [OLD]);
 }
 
@@ -481,7 +476,7 @@ fn late_executor_without_its_claim_is_deleted() {
 fn another_template_makes_executors_outdated() {
     let mut harness = Harness::start(1, Vec::new());
     harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Running));
-    harness.send(Input::Engine(EngineReport::Registered(FIRST_EXECUTOR)));
+    harness.send(Input::from(EngineReport::Registered(FIRST_EXECUTOR)));
     harness.take_outputs();
     harness.set_target(1);
     assert_eq!(
@@ -534,16 +529,17 @@ fn requested_probe_is_checkpointed() {
 #[test]
 fn queue_admission_emits_a_status() {
     let mut harness = Harness::start(1, Vec::new());
-    let pending = |revision, waiting: &[&str]| PodView {
-        node: None,
-        waiting: waiting.iter().map(|item| (*item).into()).collect(),
-        ..pod(FIRST_EXECUTOR, revision, Phase::Pending)
+    let pending = |revision, is_queued| {
+        edited(pod(FIRST_EXECUTOR, revision, Phase::Pending), |view| {
+            view.node = None;
+            view.conditions.queued = is_queued;
+        })
     };
-    harness.observe(pending(11, &[PodView::QUEUED]));
+    harness.observe(pending(11, true));
     assert_eq!(harness.controller.snapshot().queued().count(), 1);
     let before = harness.controller.status().clone();
     harness.take_outputs();
-    harness.observe(pending(12, &[]));
+    harness.observe(pending(12, false));
     let outputs = harness.take_outputs();
     let statuses = outputs
         .iter()
@@ -603,7 +599,7 @@ fn unknown_executor_findings_are_capped() {
     let mut harness = Harness::start(0, Vec::new());
     for sequence in 1000..1500 {
         let unknown = ExecutorId::new(2, sequence);
-        harness.send(Input::Engine(EngineReport::Registered(unknown)));
+        harness.send(Input::from(EngineReport::Registered(unknown)));
     }
     assert_eq!(harness.controller.status().findings.len(), 100);
     let outputs = harness.outputs.iter();

@@ -1,16 +1,17 @@
 //! Short scenarios, driven input by input, for rules that depend on one specific input.
 
 use crate::harness::{
-    FIRST_EXECUTOR, Harness, count_creates, desired_groups, done, enable_claims, lease_held,
-    lease_held_with, pod,
+    FIRST_EXECUTOR, Harness, count_creates, desired_groups, done, edited, enable_claims,
+    lease_held, lease_held_with, pod,
 };
 use evenkeel_core::{
     Config, ExecutorId, Input, Output, Revision, Span, Time,
     config::{EngineMode, Fallback},
     input::{
-        BackoffCheckpoint, Checkpoint, ClaimView, EngineReport, Failure, LeaseResult, Outcome,
-        Phase, PodView, Refusal, Shutdown, WatchEvent,
+        BackoffCheckpoint, Checkpoint, ClaimView, EngineReport, Failure, LeaseResult, Phase,
+        Shutdown,
     },
+    observed::{Denial, Outcome, PodView, Refusal, WatchEvent},
     output::{Action, LeaseOperation, Notice},
     plan::{Finding, Unmet},
 };
@@ -23,7 +24,10 @@ fn not_permitted_create_holds_group_without_failure() {
     let mut harness = Harness::start(1, Vec::new());
     harness.take_outputs();
     let message = "pods is forbidden: User x cannot create resource pods";
-    harness.respond_to(1, Outcome::Refused(Refusal::NotPermitted(message.into())));
+    harness.respond_to(
+        1,
+        Outcome::Refused(Refusal::NotPermitted(Denial::Permission, message.into())),
+    );
     let status = harness.controller.status().clone();
     assert!(status.groups["a"].unmet.contains_key(&Unmet::NotPermitted));
     assert!(
@@ -49,9 +53,15 @@ fn not_permitted_create_holds_group_without_failure() {
 /// permission is missing.
 #[test]
 fn server_side_403_raises_no_permission_finding() {
-    for message in Refusal::IN_TROUBLE {
+    for message in Refusal::SERVER_NOT_READY {
         let mut harness = Harness::start(1, Vec::new());
-        harness.respond_to(1, Outcome::Refused(Refusal::NotPermitted(message.into())));
+        harness.respond_to(
+            1,
+            Outcome::Refused(Refusal::NotPermitted(
+                Denial::ServerNotReady,
+                message.into(),
+            )),
+        );
         let status = harness.controller.status();
         assert!(status.groups["a"].unmet.contains_key(&Unmet::NotPermitted));
         assert!(status.findings.is_empty(), "{message}");
@@ -194,10 +204,9 @@ fn lost_claim_is_deleted_and_not_reused() {
 fn response_newer_than_watch_is_applied() {
     let mut harness = Harness::start(1, Vec::new());
     harness.observe(pod(FIRST_EXECUTOR, 12, Phase::Pending));
-    let found = PodView {
-        deleting: Some(30),
-        ..pod(FIRST_EXECUTOR, 15, Phase::Running)
-    };
+    let found = edited(pod(FIRST_EXECUTOR, 15, Phase::Running), |view| {
+        view.deleting = Some(30)
+    });
     harness.take_outputs();
     harness.respond_to(1, Outcome::Exists(Some(Box::new(found))));
     assert_eq!(
@@ -279,7 +288,7 @@ fn a_corrected_template_is_tried() {
     let mut running = pod(FIRST_EXECUTOR, 16, Phase::Running);
     running.labels.template = Some(1000);
     harness.observe(running);
-    harness.send(Input::Engine(EngineReport::Registered(FIRST_EXECUTOR)));
+    harness.send(Input::from(EngineReport::Registered(FIRST_EXECUTOR)));
     harness.advance(600_000);
     harness.take_outputs();
     // The fallback is derived from the template, so its hash changes too.
@@ -386,8 +395,8 @@ fn unscheduled_outdated_executor_is_replaced_and_ends_its_probe() {
 #[test]
 fn simultaneous_deadlines_are_both_handled() {
     let mut harness = Harness::start(1, Vec::new());
-    harness.respond(Outcome::Unclear(Failure::TimedOut));
-    harness.send(Input::Engine(EngineReport::Registered(FIRST_EXECUTOR)));
+    harness.respond(Outcome::Unclear(Failure::TimedOut.into()));
+    harness.send(Input::from(EngineReport::Registered(FIRST_EXECUTOR)));
     harness.change_desired(|change| change.release = [FIRST_EXECUTOR].into());
     harness.advance(400_000);
     assert_eq!(harness.deletes().len(), 1);
@@ -458,7 +467,7 @@ fn reacquiring_lease_restores_latest_checkpoint() {
 #[test]
 fn healthy_probe_ends_restored_backoff() {
     let mut harness = Harness::with_config(|_| (), 1, vec![pod(OLD, 5, Phase::Running)]);
-    harness.send(Input::Engine(EngineReport::Registered(OLD)));
+    harness.send(Input::from(EngineReport::Registered(OLD)));
     harness.advance(20_000);
     harness.send(Input::Lease(LeaseResult::Lost));
     let probed_by = |probe| BackoffCheckpoint {

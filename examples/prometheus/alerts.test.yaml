@@ -3,7 +3,7 @@
 #   promtool test rules alerts.test.yaml
 #
 # Fleet a has a standby driver (instance 2) and a group with 8 of 10 executors ready. Fleet b has no leader. Fleet c has
-# an older driver.
+# 7 of 10 executors ready.
 rule_files: [alerts.yaml]
 evaluation_interval: 1m
 tests:
@@ -18,8 +18,8 @@ tests:
   - {series: 'evenkeel_executors_ready{fleet="a",group="g",instance="1"}', values: '8x40'}
   - {series: 'evenkeel_executors_ready{fleet="a",group="g",instance="2"}', values: '0x40'}
   - {series: 'evenkeel_executors_ready{fleet="b",group="g",instance="1"}', values: '9x40'}
-  - {series: 'evenkeel_executors_wanted{fleet="c",group="g",instance="1"}', values: '10x40'}
-  - {series: 'evenkeel_executors_serving{fleet="c",group="g",instance="1"}', values: '7x40'}
+  - {series: 'evenkeel_executors_desired{fleet="c",group="g",instance="1"}', values: '10x40'}
+  - {series: 'evenkeel_executors_ready{fleet="c",group="g",instance="1"}', values: '7x40'}
   - {series: 'evenkeel_failures{fleet="c",group="g",instance="1"}', values: '12x40'}
   - {series: 'evenkeel_failures{fleet="a",group="g",instance="1"}', values: '10x40'}
   - {series: 'evenkeel_failures{fleet="b",group="g",instance="1"}', values: '11x40'}

@@ -3,7 +3,6 @@
 #   promtool test rules alerts.test.yaml
 #
 # `max by` and `min by` aggregate over a fleet's drivers, so that a standby driver does not trigger alerts.
-# Older drivers export only evenkeel_executors_wanted and evenkeel_executors_serving.
 # The first alert assumes that the scrape job is named `evenkeel`.
 groups:
 - name: evenkeel
@@ -45,9 +44,9 @@ groups:
   # A standby's target does not count, because it may differ from the leader's.
   - alert: EvenkeelShort
     expr: >
-      max by (namespace, fleet, group) (evenkeel_executors_ready or evenkeel_executors_serving)
+      max by (namespace, fleet, group) (evenkeel_executors_ready)
       < 0.9 * max by (namespace, fleet, group)
-      ((evenkeel_executors_desired or evenkeel_executors_wanted)
+      (evenkeel_executors_desired
       unless ignoring (reason) evenkeel_unmet{reason="no_lease"} > 0)
     for: 15m
     labels: {severity: page}
@@ -83,7 +82,7 @@ groups:
       sum by (namespace, fleet) (max by (namespace, fleet, group) (evenkeel_failures))
       > clamp_min(sum by (namespace, fleet)
       (max by (namespace, fleet, group)
-      (evenkeel_executors_desired or evenkeel_executors_wanted)), 2)
+      (evenkeel_executors_desired)), 2)
     labels: {severity: ticket}
     annotations:
       summary: "Fleet {{ $labels.fleet }} has had {{ $value }} failures"
@@ -102,7 +101,7 @@ groups:
       cause=~"evicted|preempted|node_lost|deleted_by_other|missing"}[10m]))
       > 0.2 * clamp_min(sum by (namespace, fleet)
       (max by (namespace, fleet, group)
-      (evenkeel_executors_desired or evenkeel_executors_wanted)), 10)
+      (evenkeel_executors_desired)), 10)
     labels: {severity: ticket}
     annotations:
       summary: "Fleet {{ $labels.fleet }} is losing executors to external causes"

@@ -34,16 +34,3 @@ pub mod timeline;
 
 pub use report::Report;
 pub use simulation::{FleetSummary, Setup, Simulation};
-
-// Earlier names, for programs that were written against them.
-#[doc(hidden)]
-pub use self::{
-    FleetSummary as Rested, Simulation as Life, coverage as table, generate as draw,
-    test_case as story,
-};
-
-/// The earlier name of [`invariants`].
-#[doc(hidden)]
-pub mod judge {
-    pub use crate::invariants::{Checker as Judge, Violation};
-}

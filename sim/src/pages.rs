@@ -7,7 +7,7 @@ use crate::{
 };
 use evenkeel::{
     core::{Span, Time, flight::Head},
-    page::{self, Builder, Page, Source, VerdictKind},
+    timeline::{Builder, Page, Source, VerdictKind},
 };
 
 /// Builds the report for a completed run. `expected` is the violation that the test case file
@@ -77,7 +77,10 @@ fn describe_event(event: &Event) -> String {
     }
 }
 
-fn verdict(expected: Option<&ExpectedViolation>, result: &RunResult) -> page::Verdict {
+fn verdict(
+    expected: Option<&ExpectedViolation>,
+    result: &RunResult,
+) -> evenkeel::timeline::Verdict {
     let found = result.violation.as_ref();
     let same = expected.is_none_or(|expected| {
         found.is_some_and(|found| found.invariant == expected.invariant && found.at == expected.at)
@@ -98,7 +101,7 @@ fn verdict(expected: Option<&ExpectedViolation>, result: &RunResult) -> page::Ve
         (None, Some(_)) => (VerdictKind::Broken, message),
         (None, None) => (VerdictKind::Well, message),
     };
-    page::Verdict {
+    evenkeel::timeline::Verdict {
         standing: outcome,
         invariant: found.map(|found| found.invariant.to_owned()),
         says: message,

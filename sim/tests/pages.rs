@@ -1,6 +1,6 @@
 //! Checks that the HTML report of a test case matches what was recorded.
 
-use evenkeel::page::{Kind, Page, State, VerdictKind};
+use evenkeel::timeline::{Kind, Page, State, VerdictKind};
 use evenkeel_sim::{
     generate::{self, Mix, Size},
     pages,
@@ -41,7 +41,7 @@ fn report_shows_executors_faults_and_heal_time() {
             .is_some_and(|last| !last.state.is_gone())
     });
     assert_eq!(alive.count(), 8, "{:?}", page.lanes);
-    let requested = |lane: &evenkeel::page::Lane| lane.changes[0].state.0 & 15 == 0;
+    let requested = |lane: &evenkeel::timeline::Lane| lane.changes[0].state.0 & 15 == 0;
     assert!(page.lanes.iter().all(requested), "{:?}", page.lanes);
     let faults = page.marks.iter().filter(|mark| mark.kind == Kind::Fault);
     assert_eq!(faults.count(), case.happenings.len());

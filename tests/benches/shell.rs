@@ -7,7 +7,7 @@ use evenkeel::{
     core::output::Notice,
     fake::{FakeCluster, Rate, World, WorldConfig},
     file::{self, FleetFile},
-    port::Cluster as _,
+    port::{Cluster as _, Inspect as _},
 };
 use evenkeel_tests::usage::Usage;
 use futures::future::join_all;

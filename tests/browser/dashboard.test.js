@@ -61,7 +61,7 @@ test("scales a group, and keeps the typed target until it is submitted", async (
   await target.press("Enter");
   await page.locator("#toast", { hasText: "Scaled ingest from 3 to 7" }).waitFor();
   await until("7 of ingest", async () => /^7 of 7/.test(await group(page, "ingest").locator(".count").textContent()));
-  assert.equal((await fleet.api("/v1/fleet")).groups.ingest.target, 7);
+  assert.equal((await fleet.api("/v1/fleet")).groups.ingest.desired, 7);
   assert.deepEqual(errors, []);
   await close();
 });

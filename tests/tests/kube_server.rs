@@ -6,10 +6,11 @@ use evenkeel::{
     core::{
         ExecutorId, Group,
         config::EngineMode,
-        input::{Failure, Outcome, Refusal, WatchEnd},
+        input::Failure,
+        observed::{Outcome, Refusal, WatchEnd},
     },
     kube::{ConnectError, KubeCluster, KubeOptions, OwnerError, missing_features},
-    port::{Cluster, LeaseError, LeaseRequest, LeaseSpec, ListParams, Request},
+    port::{AvoidedNodes, Cluster, LeaseError, LeaseRequest, LeaseSpec, ListParams, Request},
     template::{PodContext, PodTemplate, ShortTemplate},
 };
 use evenkeel_tests::{
@@ -98,7 +99,7 @@ fn pod(name: &str) -> Value {
 async fn create(cluster: &KubeCluster, pod: &Value) -> Outcome {
     let name = pod["metadata"]["name"].as_str().expect("a name").into();
     let manifest = pod.to_string();
-    cluster.execute(Request::Create { name, manifest }).await
+    cluster.submit(Request::Create { name, manifest }).await
 }
 
 #[track_caller]
@@ -144,9 +145,22 @@ async fn pod_events(plane: &ControlPlane) {
     assert!(later.expect("a response").is_none());
 }
 
+/// Returns whether a new client avoids a node with a preferred affinity.
+async fn only_prefers_other_nodes(plane: &ControlPlane) -> bool {
+    let (name, manifest) = ("p".into(), r#"{"spec":{}}"#.to_owned());
+    let (request, avoid) = (
+        Request::Create { name, manifest },
+        AvoidedNodes::new(vec!["bad".into()], false),
+    );
+    let prepared = cluster(plane, "default")
+        .prepare(request.clone(), &avoid)
+        .await;
+    prepared == request.with_deprioritized_nodes(&avoid.nodes)
+}
+
 /// Karpenter is detected by the API group of its custom resources.
 async fn karpenter(plane: &ControlPlane) {
-    assert!(!cluster(plane, "default").has_karpenter().await);
+    assert!(!only_prefers_other_nodes(plane).await);
     let schema = json!({"openAPIV3Schema": {"type": "object"}});
     let definition = json!({
         "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
@@ -161,7 +175,7 @@ async fn karpenter(plane: &ControlPlane) {
     create_object(&plane.admin(), path, definition).await;
     // Each client caches its result, so every attempt uses a new one.
     let detected = async {
-        while !cluster(plane, "default").has_karpenter().await {
+        while !only_prefers_other_nodes(plane).await {
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     };
@@ -287,7 +301,7 @@ async fn webhooks(plane: &ControlPlane) {
         uid: None,
         revision: None,
     };
-    let refused = cluster.execute(delete).await;
+    let refused = cluster.submit(delete).await;
     assert_refused(&refused, Refusal::NotPermitted, expected_text);
     let deleted = admin.delete(&path, &json!({})).await;
     deleted.expect("deleted");
@@ -414,7 +428,7 @@ async fn permissions(plane: &ControlPlane) {
         manifest: json!({"metadata": {"name": "c"}}).to_string(),
     };
     assert_refused(
-        &cluster.execute(claim).await,
+        &cluster.submit(claim).await,
         Refusal::NotPermitted,
         r#"cannot create resource "persistentvolumeclaims""#,
     );
@@ -426,7 +440,7 @@ async fn permissions(plane: &ControlPlane) {
         limit: 1,
     };
     assert_refused(
-        &cluster.execute(resize).await,
+        &cluster.submit(resize).await,
         Refusal::Forbidden,
         r#"cannot patch resource "pods/resize""#,
     );
@@ -824,7 +838,7 @@ async fn counts(plane: &ControlPlane) {
         uid,
         revision,
     };
-    cluster.execute(request).await;
+    cluster.submit(request).await;
     let audit: Vec<_> = plane
         .audit()
         .into_iter()

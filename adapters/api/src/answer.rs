@@ -2,7 +2,7 @@
 //! only place that does so.
 
 use evenkeel_core::{
-    input::{self, Failure},
+    input::Failure,
     observed::{Denial, Outcome, Refusal},
 };
 
@@ -179,7 +179,7 @@ fn classify_forbidden(write: Write, response: &Refused) -> Refusal {
             response.message.as_str().into(),
         );
     }
-    if input::Refusal::IN_TROUBLE.iter().any(|text| contains(text)) {
+    if Refusal::SERVER_NOT_READY.iter().any(|text| contains(text)) {
         return Refusal::NotPermitted(Denial::ServerNotReady, response.message.as_str().into());
     }
     // A server that has just started denies everyone but administrators until it has loaded its

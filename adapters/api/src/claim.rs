@@ -5,10 +5,7 @@ use super::{
     pod::{Metadata, Resources},
     quantity::Quantity,
 };
-use evenkeel_core::{
-    Name, Uid,
-    input::{ClaimView, Outcome},
-};
+use evenkeel_core::{Name, Uid, input::ClaimView, observed::Outcome};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 

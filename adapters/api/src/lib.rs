@@ -6,8 +6,6 @@
 #[doc(hidden)]
 pub mod answer;
 pub mod claim;
-#[doc(hidden)]
-mod compat;
 pub mod decode;
 #[doc(hidden)]
 pub mod items;

@@ -164,10 +164,6 @@ fn scale(unit: &str) -> Option<(i128, i32)> {
     (-64..=64).contains(&exponent).then_some((1, exponent))
 }
 
-#[doc(hidden)]
-#[allow(deprecated, reason = "keeps the old name")]
-pub use crate::compat::NoQuantity;
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -7,7 +7,7 @@ use super::{
 };
 use evenkeel_core::{
     Name, Revision, Uid, ends,
-    input::{self, ContainerView, Labels, MemoryView, Phase},
+    input::{ContainerView, Labels, MemoryView, Phase},
     observed::{Conditions, PodView},
 };
 use jiff::Timestamp;
@@ -86,11 +86,6 @@ pub fn pod_view(pod: &Pod, fleet: &str, server_now: Timestamp) -> Result<PodView
         });
     super::worker::complete_view(&mut view, pod);
     Ok(view)
-}
-
-/// Like [`pod_view`], but returns an [`input::PodView`].
-pub fn view(pod: &Pod, fleet: &str, server_now: Timestamp) -> Result<input::PodView, ViewError> {
-    pod_view(pod, fleet, server_now).map(Into::into)
 }
 
 /// Returns the main container's name: the one in the annotation, or else the first container
@@ -378,12 +373,6 @@ fn termination_message(status: &ContainerStatus) -> Option<Name> {
 fn non_empty_name(text: Option<&str>) -> Option<Name> {
     text.filter(|text| !text.is_empty()).map(Name::from)
 }
-
-// cargo-semver-checks treats a hidden path as removed, unless that path is also deprecated.
-#[deprecated = "renamed to `ViewError`"]
-#[doc(hidden)]
-#[allow(deprecated, reason = "keeps the old name")]
-pub use crate::compat::NoView;
 
 #[cfg(test)]
 mod tests {

@@ -488,10 +488,6 @@ impl Known {
     }
 }
 
-#[doc(hidden)]
-#[allow(deprecated, reason = "keeps the old name")]
-pub use crate::compat::Waits;
-
 #[cfg(test)]
 mod tests {
     use super::*;

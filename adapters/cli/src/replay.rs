@@ -7,7 +7,7 @@ use crate::{
 };
 use evenkeel::{
     core::{Output, flight::Difference},
-    shell::{ReplayError, replay as play},
+    runtime::{ReplayError, replay as play},
 };
 use std::{
     fs::File,

@@ -5,7 +5,7 @@ use crate::{
     exit::{CliError, Exit},
     print, replay, stdio,
 };
-use evenkeel::page::{self, Page, VerdictKind};
+use evenkeel::timeline::{Page, VerdictKind};
 use std::path::Path;
 
 /// Writes the report and prints a one-line summary.
@@ -13,7 +13,7 @@ pub fn report(args: &ReportArgs) -> Result<Exit, CliError> {
     let record = replay::open(&args.flight)?;
     let title = args.flight.file_name().map(Path::new);
     let title = stdio::input_name(title.unwrap_or(&args.flight));
-    let (page, truncated) = page::of_flight(&title, record)
+    let (page, truncated) = evenkeel::timeline::of_flight(&title, record)
         .map_err(|error| format!("{}: {error}", stdio::input_name(&args.flight)))?;
     if truncated {
         replay::warn_truncated(&args.flight);

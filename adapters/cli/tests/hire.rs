@@ -137,21 +137,3 @@ fn input_is_not_given_to_an_executor_that_would_ignore_it() {
     assert_eq!(status, 2);
     assert_contains(&err, "do not support --file and --stdin");
 }
-
-#[test]
-fn driver_without_request_ids_is_supported_and_never_asked_twice() {
-    let rejection = r#"{"detail":"id: unknown field `id`"}"#;
-    let pool = ScriptedPool::start(&[]);
-    pool.hires(422, &[rejection]);
-    let log = r#"{"notice":"log","executor":"1-1","text":"old\n"}"#;
-    let body = pool.hires(200, &[HIRED, log, COMPLETED]);
-    let expected = json!({"group": null, "args": ["job"], "env": {}, "log": true});
-    assert_eq!(body, expected);
-    let (status, out, _) = pool.finish();
-    assert_eq!((status, &*out), (0, "old\n"));
-
-    let pool = ScriptedPool::start(&[]);
-    pool.hires(422, &[rejection]);
-    pool.hires(200, &[]);
-    assert_eq!(pool.finish().0, 3);
-}

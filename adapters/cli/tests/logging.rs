@@ -160,7 +160,7 @@ fn the_log_is_json_on_demand() {
         .find(|object| object["message"] == "action started");
     let started = started.unwrap_or_else(|| panic!("{err}"));
     assert_eq!(started["level"], "DEBUG");
-    assert_eq!(started["target"], "evenkeel::shell::task");
+    assert_eq!(started["target"], "evenkeel::runtime::task");
     assert_eq!(started["span"]["fleet"], "demo");
     assert!(started["action"].is_string(), "{started}");
 

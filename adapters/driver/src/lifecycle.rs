@@ -795,11 +795,8 @@ mod tests {
                 run_for: Some(Span::seconds(1)),
                 ..default_options()
             };
-            let mut warning = evenkeel_runtime::Warning::from("no answer".to_owned());
-            #[allow(deprecated, reason = "only the library can construct a diagnostic")]
-            {
-                warning.of = Some("keeping the lease");
-            }
+            let warning = evenkeel_runtime::Warning::from("no answer".to_owned())
+                .with_operation(evenkeel_runtime::Operation::Lease);
             let mut script = Script::new([(0, Update::Event(Event::Trouble(warning)))]);
             (script.hangs, script.sync_state) = (true, sync_state);
             let (exit, _, took) = play(&options, &mut script).await;

@@ -1,7 +1,7 @@
 //! Opens the file that a driver writes its flight record to.
 
 use super::Options;
-use evenkeel_runtime::{self as shell, Sink};
+use evenkeel_runtime::Sink;
 #[cfg(unix)]
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::{
@@ -20,7 +20,7 @@ pub(super) fn open(path: &Path, options: &Options) -> Result<Sink, String> {
     let metadata = path.metadata().ok();
     let is_regular = metadata.as_ref().is_none_or(Metadata::is_file);
     let has_content = metadata.is_some_and(|metadata| metadata.is_file() && metadata.len() > 0);
-    if has_content && !shell::is_record(path) {
+    if has_content && !evenkeel_runtime::is_record(path) {
         let reason = "the file exists and is not a flight record; choose another file for --record";
         return Err(path_error(reason.to_owned()));
     }

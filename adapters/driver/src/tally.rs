@@ -2,8 +2,7 @@
 
 use evenkeel_core::{
     ActionId, Span, Status,
-    input::Outcome,
-    observed::Conditions,
+    observed::Outcome,
     output::{Action, Notice},
     plan::{Finding, GroupStatus, Unmet},
 };
@@ -51,9 +50,7 @@ impl Tally {
                     // pool's finished pod get this response.
                     Outcome::Absent => matches!(kind, Some(ActionKind::Delete { by_uid: true })),
                     // A pod whose labels were changed at admission was created nevertheless.
-                    Outcome::Exists(Some(pod)) => {
-                        Conditions::from(pod.waiting.clone()).labels_changed
-                    }
+                    Outcome::Exists(Some(pod)) => pod.conditions.labels_changed,
                     _ => matches!(outcome, Outcome::Done { .. }),
                 };
                 match kind.filter(|_| done) {
@@ -188,7 +185,7 @@ mod tests {
             revision: None,
             uid: None,
         };
-        let unclear = || Outcome::Unclear(Failure::TimedOut);
+        let unclear = || Outcome::Unclear(Failure::TimedOut.into());
         let lost = Notice::Lost {
             executor,
             cause: Cause::OomKilled,

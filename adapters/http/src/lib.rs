@@ -3,7 +3,6 @@
 
 mod api_problems;
 mod auth;
-mod compat;
 #[doc(hidden)]
 pub mod connections;
 mod dashboard;

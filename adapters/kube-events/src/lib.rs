@@ -8,11 +8,9 @@
 //! The reporter connects the runtime to the Kubernetes adapter, so it belongs to neither. Its public
 //! path is `kube::Reporter`.
 
-mod compat;
 mod problems;
 mod throttle;
 
-pub use compat::*;
 pub use throttle::EventIntervals;
 
 use self::{

@@ -12,7 +12,7 @@ use evenkeel_kube::{
     KubeCluster,
     shared::objects::{ObjectError, Objects},
 };
-use evenkeel_port::{Cluster, ListParams, LogError, LogParams, LogText};
+use evenkeel_port::{Cluster, Inspect as _, ListParams, LogError, LogParams, LogText};
 use evenkeel_runtime::status::{FleetStatus, ProblemView};
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::{Value, json};
@@ -136,7 +136,7 @@ impl FleetClient {
     pub async fn pods(&self) -> Result<Vec<PodView>, FleetClientError> {
         let listing = self
             .cluster
-            .list_pods(ListParams::default(), Duration::from_secs(30));
+            .list(ListParams::default(), Duration::from_secs(30));
         let listing = listing.await.map_err(|error| FleetClientError {
             code: None,
             message: format!(

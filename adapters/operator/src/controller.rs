@@ -392,7 +392,7 @@ impl Controller {
 /// Marks the pods of a template whose probe was removed as silent, so that they can be removed
 /// without an answer.
 async fn forget_probe_results(cluster: &impl Cluster, pods: &Pods, template: u64) {
-    let listing = cluster.list_pods(ListParams::default(), LIST_TIMEOUT).await;
+    let listing = cluster.list(ListParams::default(), LIST_TIMEOUT).await;
     for pod in listing.into_iter().flat_map(|listing| listing.pods) {
         let id = pod.labels.executor.as_ref().and_then(|id| id.parse().ok());
         if let Some(id) = id.filter(|_| pod.labels.template == Some(template)) {

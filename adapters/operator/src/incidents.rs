@@ -5,8 +5,7 @@ use super::pods::Pods;
 use evenkeel_api::labels;
 use evenkeel_core::{
     ActionId, ExecutorId, Snapshot,
-    input::{Outcome, Refusal},
-    observed::Stopped,
+    observed::{Outcome, Refusal, Stopped},
     output::{Action, Cause, Notice},
     service::BUSY_TIMEOUT,
 };
@@ -46,7 +45,7 @@ impl Incidents {
             Event::Answer { id, outcome } => {
                 if let Some(executor) = self.deletes.remove(id)
                     && let Outcome::Refused(
-                        Refusal::NotPermitted(message)
+                        Refusal::NotPermitted(_, message)
                         | Refusal::Forbidden(message)
                         | Refusal::Invalid(message),
                     ) = outcome

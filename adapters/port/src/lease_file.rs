@@ -48,6 +48,7 @@ struct Stored {
 type Response = Result<Option<Lease>, LeaseError>;
 
 impl LeaseFile {
+    /// Returns the Lease of `fleet` in `namespace` that is stored at `path`.
     pub fn new(path: PathBuf, namespace: &str, fleet: &str) -> Self {
         let fleet = format!("{namespace}/{fleet}");
         Self {
@@ -63,6 +64,7 @@ impl LeaseFile {
         self.read().map(drop)
     }
 
+    /// Reads or writes the Lease.
     pub async fn execute(&self, request: LeaseRequest) -> Response {
         let file = self.clone();
         let result = tokio::task::spawn_blocking(move || file.apply(request)).await;

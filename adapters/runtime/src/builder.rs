@@ -35,8 +35,7 @@ use evenkeel_core::{
     observed::Input,
 };
 use evenkeel_port::{
-    Cluster, Unsupported,
-    observer::Step,
+    Cluster, Step, Unsupported,
     template::{Extras, Template, Templates, names::is_dns_label},
 };
 use futures::FutureExt;
@@ -437,7 +436,7 @@ impl FleetBuilder {
     pub fn start(mut self, cluster: Arc<dyn Cluster>) -> Result<Running, StartError> {
         let requests = self.desired.requests_mut();
         let fleet = requests.fleet.clone();
-        let span = tracing::info_span!(target: "evenkeel::shell::builder", "fleet", %fleet);
+        let span = tracing::info_span!(target: "evenkeel::runtime::builder", "fleet", %fleet);
         let runtime = tokio::runtime::Handle::try_current().map_err(|_| StartError::NoRuntime)?;
         let config = &mut requests.config;
         config.groups.append(&mut self.groups);
@@ -460,7 +459,7 @@ impl FleetBuilder {
         self.check_support(&*cluster)
             .map_err(|error| io::Error::new(io::ErrorKind::Unsupported, error))?;
         let head = Head::new(config.clone(), fleet.clone());
-        let observer = cluster.observer();
+        let observer = cluster.simulated().map(|simulated| simulated.observer());
         let copy = observer.as_ref().and_then(|it| it.flight_sink());
         let sink = tee(self.recorder, copy);
         let recorder = Recorder::begin(sink, self.record_buffer_bytes, head)?;
@@ -471,7 +470,7 @@ impl FleetBuilder {
         let (event_tx, events) = mpsc::unbounded_channel();
         let (lease, numbers) = if self.lease {
             let numbers = Numbers::default();
-            let simulated = || Some(Identity::synthetic(&cluster.driver_name()?, 1));
+            let simulated = || Some(Identity::synthetic(&cluster.simulated()?.driver_name(), 1));
             let identity = self.identity.or_else(simulated);
             let identity = identity.unwrap_or_else(|| Identity::of_this_process(None));
             let keeper = LeaseKeeper::new(identity, config.living.lease_duration);

@@ -436,31 +436,31 @@ fn describe_grant(grant: Grant) -> String {
 /// `Display` gives the message. Two warnings are equal if their fields and messages are.
 #[derive(Clone, Debug, Eq)]
 pub struct Warning {
-    /// The operation that is being retried, such as `listing the pods`, or `None` for a one-time
-    /// message.
-    #[deprecated = "use `operation()`"]
-    pub of: Option<&'static str>,
-    /// Whether the operation has recovered.
-    #[deprecated = "use `is_resolved()`"]
-    pub over: bool,
+    operation: Option<&'static str>,
+    is_resolved: bool,
     message: String,
     diagnostic: Option<Box<Diagnostic>>,
 }
 
 impl Warning {
+    /// Returns this warning as one about an operation that is being retried.
+    #[must_use]
+    pub fn with_operation(mut self, operation: Operation) -> Self {
+        self.operation = Some(operation.description());
+        self
+    }
+
     /// Returns the operation that is being retried, such as `listing the pods`, or `None` for a
     /// one-time message.
-    #[allow(deprecated, reason = "the field keeps its old name")]
     #[must_use]
     pub fn operation(&self) -> Option<&'static str> {
-        self.of
+        self.operation
     }
 
     /// Returns `true` if the [`operation`](Self::operation) has recovered.
-    #[allow(deprecated, reason = "the field keeps its old name")]
     #[must_use]
     pub fn is_resolved(&self) -> bool {
-        self.over
+        self.is_resolved
     }
 
     /// Returns what happened. Every warning that a fleet emits has a diagnostic; one that was
@@ -471,10 +471,10 @@ impl Warning {
     }
 }
 
-#[allow(deprecated, reason = "the fields keep their old names")]
 impl PartialEq for Warning {
     fn eq(&self, other: &Self) -> bool {
-        (self.of, self.over, &self.message) == (other.of, other.over, &other.message)
+        (self.operation, self.is_resolved, &self.message)
+            == (other.operation, other.is_resolved, &other.message)
     }
 }
 
@@ -484,30 +484,28 @@ impl fmt::Display for Warning {
     }
 }
 
-#[allow(deprecated, reason = "the fields keep their old names")]
 impl From<String> for Warning {
     /// Creates a one-time warning that is not tied to an operation.
     fn from(message: String) -> Self {
         Self {
-            of: None,
-            over: false,
+            operation: None,
+            is_resolved: false,
             message,
             diagnostic: None,
         }
     }
 }
 
-#[allow(deprecated, reason = "the fields keep their old names")]
 impl From<Diagnostic> for Warning {
     fn from(diagnostic: Diagnostic) -> Self {
-        let (operation, over) = match diagnostic {
+        let (operation, is_resolved) = match diagnostic {
             Diagnostic::OperationFailed { operation, .. } => (Some(operation), false),
             Diagnostic::OperationRecovered { operation, .. } => (Some(operation), true),
             _ => (None, false),
         };
         Self {
-            of: operation.map(Operation::description),
-            over,
+            operation: operation.map(Operation::description),
+            is_resolved,
             message: diagnostic.to_string(),
             diagnostic: Some(Box::new(diagnostic)),
         }

@@ -34,7 +34,7 @@ impl Drop for DropGuard {
             && tokio::task::try_id().is_none()
             && lock(ended).recv_timeout(MAX_WAIT) == Err(RecvTimeoutError::Timeout)
         {
-            tracing::warn!(target: "evenkeel::shell::task", "the dropped fleet has not shut down within {MAX_WAIT:?}; executors may remain");
+            tracing::warn!(target: "evenkeel::runtime::task", "the dropped fleet has not shut down within {MAX_WAIT:?}; executors may remain");
         }
     }
 }

@@ -12,8 +12,8 @@ use super::{
 };
 use evenkeel_core::{
     ActionId, Details, ExecutorId, Group, Name, Status,
-    input::{DesiredChange, EngineReport, KillReason, Outcome, Shutdown},
-    observed::Input,
+    input::{DesiredChange, EngineReport, KillReason, Shutdown},
+    observed::{Input, Outcome},
     output::{Action, Cause, Notice},
     types::ID_PART_MAX,
 };
@@ -147,7 +147,7 @@ impl fmt::Display for Event {
             Self::Notice(notice) => notice.fmt(f),
             Self::Action { id, action } => write!(f, "action {}: {action}", id.0),
             Self::Answer { id, outcome } => {
-                let problem = crate::status_lines::outcome_warning(outcome);
+                let problem = crate::status_lines::outcome_error(outcome);
                 write!(
                     f,
                     "action {}: {}",

@@ -23,7 +23,7 @@ pub fn notice(notice: &Notice) -> Value {
             let mut lost = flatten("notice", notice);
             let end = ends::of(cause, evidence);
             if let Some(end) = end.filter(|end| !end.is_plain()) {
-                lost["end"] = json!({"name": end.name, "by": end.by, "says": end.explanation()});
+                lost["end"] = json!({"name": end.name, "by": end.by, "says": end.explanation});
             }
             lost
         }

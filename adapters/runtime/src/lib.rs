@@ -8,8 +8,6 @@ mod handle;
 
 pub mod autoscale;
 mod builder;
-#[doc(hidden)]
-pub mod compat;
 mod diagnostic;
 mod drop_guard;
 pub mod explanations;

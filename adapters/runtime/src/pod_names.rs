@@ -7,15 +7,16 @@
 
 use super::lease::numbers::Numbers;
 use async_trait::async_trait;
-use evenkeel_api::{pod::OwnerReference, waits::PendingReason};
+use evenkeel_api::waits::PendingReason;
 use evenkeel_core::{
-    Config, ExecutorId, Group, Name, Revision, Uid,
-    input::{self, Failure},
+    ExecutorId, Name, Revision, Uid,
+    input::Failure,
     observed::{Error, Listing, Outcome, PodView, WatchEnd, WatchEvent},
 };
 use evenkeel_port::{
-    Cluster, Lease, LeaseError, LeaseRequest, ListParams, LogError, LogParams, LogText, Request,
-    Unsupported, template::modify_manifest, util::lock,
+    AvoidedNodes, Cluster, Inspect, ListParams, LogError, LogParams, LogText, Request, Wrapper,
+    template::modify_manifest,
+    util::{inspect, lock},
 };
 use futures::stream::{BoxStream, StreamExt as _};
 use std::{
@@ -122,8 +123,19 @@ impl PodNames {
     }
 }
 
-/// A cluster whose pods are named `<prefix><number>`, presented with default pod names. It must
-/// forward every method of [`Cluster`], including those with a default implementation.
+/// Returns the name of the pod that a request is about, or `None` if it is about a claim.
+fn pod_name(request: &mut Request) -> Option<&mut Name> {
+    match request {
+        Request::Create { name, .. }
+        | Request::Delete { name, .. }
+        | Request::MarkFinished { name, .. }
+        | Request::Annotate { name, .. }
+        | Request::Resize { name, .. } => Some(name),
+        _ => None,
+    }
+}
+
+/// A cluster whose pods are named `<prefix><number>`, presented with default pod names.
 pub(super) struct NumberedPods {
     cluster: Arc<dyn Cluster>,
     names: Arc<PodNames>,
@@ -144,34 +156,25 @@ impl NumberedPods {
 }
 
 #[async_trait]
-#[deny(clippy::missing_trait_methods)]
-impl Cluster for NumberedPods {
-    fn check_support(
-        &self,
-        config: &Config,
-        pods: &mut dyn Iterator<Item = (Group, String)>,
-    ) -> Result<(), Unsupported> {
-        self.cluster.check_support(config, pods)
+impl Wrapper for NumberedPods {
+    fn inner(&self) -> &dyn Cluster {
+        &*self.cluster
     }
 
-    async fn list_pods(&self, options: ListParams, timeout: Duration) -> Result<Listing, Error> {
-        let listing = self.cluster.list_pods(options, timeout).await?;
+    async fn list(&self, options: ListParams, timeout: Duration) -> Result<Listing, Error> {
+        let listing = self.cluster.list(options, timeout).await?;
         Ok(self.names.translate_listing(listing))
     }
 
-    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
-        let (events, names) = (self.cluster.watch_pods(from).await?, self.names.clone());
+    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+        let (events, names) = (self.cluster.watch(from).await?, self.names.clone());
         Ok(events
             .map(move |event| names.translate_event(event))
             .boxed())
     }
 
     async fn submit(&self, mut request: Request) -> Outcome {
-        let (Request::Create { name, .. }
-        | Request::Delete { name, .. }
-        | Request::MarkFinished { name, .. }
-        | Request::Resize { name, .. }) = &mut request
-        else {
+        let Some(name) = pod_name(&mut request) else {
             return self.cluster.submit(request).await;
         };
         let actual = self.names.actual(name);
@@ -189,31 +192,29 @@ impl Cluster for NumberedPods {
         outcome
     }
 
-    async fn resize_of(&self, pod: &str, limit: u64) -> Option<(Name, u64)> {
-        self.cluster.resize_of(&self.names.actual(pod), limit).await
+    async fn prepare(&self, mut request: Request, avoid: &AvoidedNodes) -> Request {
+        let Some(name) = pod_name(&mut request) else {
+            return self.cluster.prepare(request, avoid).await;
+        };
+        let default = std::mem::replace(name, self.names.actual(name));
+        let mut request = self.cluster.prepare(request, avoid).await;
+        // `submit` expects the default name.
+        if let Some(name) = pod_name(&mut request) {
+            *name = default;
+        }
+        request
     }
 
-    async fn annotate(
-        &self,
-        pod: &str,
-        uid: &Uid,
-        annotations: &[(&'static str, Option<&'static str>)],
-    ) -> input::Outcome {
-        let pod = self.names.actual(pod);
-        self.cluster.annotate(&pod, uid, annotations).await
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
     }
+}
 
-    fn job_errors(&self) -> Option<evenkeel_port::JobErrors> {
-        self.cluster.job_errors()
-    }
-
+#[async_trait]
+#[deny(clippy::missing_trait_methods)]
+impl Inspect for NumberedPods {
     fn waits_for(&self, pod: &str) -> Option<PendingReason> {
-        self.cluster.waits_for(&self.names.actual(pod))
-    }
-
-    #[allow(deprecated, reason = "forwards the old method")]
-    async fn told_of(&self, pod: &str) -> Result<Option<PendingReason>, Failure> {
-        self.cluster.told_of(&self.names.actual(pod)).await
+        inspect(self.inner()).waits_for(&self.names.actual(pod))
     }
 
     async fn reason_from_events(
@@ -222,97 +223,47 @@ impl Cluster for NumberedPods {
         uid: &Uid,
     ) -> Result<Option<PendingReason>, Failure> {
         let pod = self.names.actual(pod);
-        self.cluster.reason_from_events(&pod, uid).await
-    }
-
-    async fn log_tail(&self, pod: &str) -> Option<String> {
-        self.cluster.log_tail(&self.names.actual(pod)).await
-    }
-
-    async fn log(&self, pod: &str, options: LogParams) -> Result<LogText, LogError> {
-        self.cluster.log(&self.names.actual(pod), options).await
-    }
-
-    fn fleet(&self) -> &str {
-        self.cluster.fleet()
-    }
-
-    fn place(&self) -> Option<String> {
-        self.cluster.place()
-    }
-
-    fn wall_clock(&self) -> jiff::Timestamp {
-        self.cluster.wall_clock()
-    }
-
-    fn driver_name(&self) -> Option<String> {
-        self.cluster.driver_name()
-    }
-
-    fn observer(&self) -> Option<Arc<dyn evenkeel_port::observer::Observer>> {
-        self.cluster.observer()
-    }
-
-    fn runs_processes(&self) -> bool {
-        self.cluster.runs_processes()
-    }
-
-    async fn ready(&self) {
-        self.cluster.ready().await;
-    }
-
-    async fn has_karpenter(&self) -> bool {
-        self.cluster.has_karpenter().await
-    }
-
-    fn take_ownerless(&self) -> bool {
-        self.cluster.take_ownerless()
-    }
-
-    async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
-        self.cluster.own(owner).await
-    }
-
-    async fn owner_now(&self, owner: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {
-        self.cluster.owner_now(owner).await
-    }
-
-    async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
-        self.cluster.lease(request).await
-    }
-
-    fn kept_by(&self) -> Option<String> {
-        self.lease_blocker()
-    }
-
-    fn lease_blocker(&self) -> Option<String> {
-        self.cluster.lease_blocker()
+        inspect(self.inner()).reason_from_events(&pod, uid).await
     }
 
     fn zone_of(&self, node: &str) -> Option<String> {
-        self.cluster.zone_of(node)
+        inspect(self.inner()).zone_of(node)
+    }
+
+    fn lease_blocker(&self) -> Option<String> {
+        inspect(self.inner()).lease_blocker()
+    }
+
+    fn job_errors(&self) -> Option<evenkeel_port::JobErrors> {
+        inspect(self.inner()).job_errors()
+    }
+
+    async fn log(&self, pod: &str, options: LogParams) -> Result<LogText, LogError> {
+        inspect(self.inner())
+            .log(&self.names.actual(pod), options)
+            .await
+    }
+
+    async fn log_tail(&self, pod: &str) -> Option<String> {
+        inspect(self.inner())
+            .log_tail(&self.names.actual(pod))
+            .await
     }
 
     fn calls(&self) -> BTreeMap<&'static str, u64> {
-        self.cluster.calls()
+        inspect(self.inner()).calls()
     }
-
-    evenkeel_port::derive_frozen_methods!();
 }
 
 /// Gives the pods of `listing` their default names, as a driver with this prefix sees them before it
 /// acquires the Lease.
 #[must_use]
-pub fn with_default_pod_names(
-    listing: input::Listing,
-    fleet: &str,
-    prefix: &str,
-) -> input::Listing {
+pub fn with_default_pod_names(listing: Listing, fleet: &str, prefix: &str) -> Listing {
     let names = PodNames {
         fleet: fleet.into(),
         prefix: prefix.to_owned(),
         numbers: Numbers::default(),
         observed: Mutex::default(),
     };
-    names.translate_listing(listing.into()).into()
+    names.translate_listing(listing)
 }

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::status::{FleetStatus, GroupView, SpentView, group_views};
 use evenkeel_core::{Details, ExecutorId, Group, Name, Snapshot, Spent, Status, Time, plan::InUse};
-use evenkeel_port::util::lock;
+use evenkeel_port::util::{inspect, lock};
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::watch;
 
@@ -59,7 +59,7 @@ impl Handle {
     /// `namespace shop of https://10.0.0.1:6443`.
     #[must_use]
     pub fn place(&self) -> Option<String> {
-        self.cluster.place()
+        self.cluster.info().place
     }
 
     /// Returns the current time on the controller's clock. All times in a status refer to this
@@ -242,7 +242,7 @@ impl Handle {
     /// Returns the number of requests sent to the cluster so far, by Kubernetes verb.
     #[must_use]
     pub fn calls(&self) -> BTreeMap<&'static str, u64> {
-        self.cluster.calls()
+        inspect(&*self.cluster).calls()
     }
 
     /// Returns the controller's current state. This is cheap because the data is shared, not

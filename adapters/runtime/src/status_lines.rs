@@ -9,7 +9,7 @@ use evenkeel_api::waits::of_refusal;
 use evenkeel_core::{
     Details, Group, Span, Status,
     details::Reason,
-    input::{self, Failure},
+    input::Failure,
     observed::{Outcome, Refusal},
     output::{Action, Cause, Notice},
     plan::{Class, Finding},
@@ -38,12 +38,7 @@ pub fn finding(finding: &Finding) -> String {
     finding.to_string()
 }
 
-/// Describes an unsuccessful outcome. Returns `None` for a successful one.
-pub fn outcome_warning(outcome: &input::Outcome) -> Option<String> {
-    outcome_error(&outcome.clone().into())
-}
-
-/// Like [`outcome_warning`], for the extensible type.
+/// Like [`outcome_error`], for the extensible type.
 pub fn outcome_error(outcome: &Outcome) -> Option<String> {
     Some(match outcome {
         Outcome::Done { .. } | Outcome::Absent => return None,
@@ -57,10 +52,6 @@ pub fn outcome_error(outcome: &Outcome) -> Option<String> {
         other => format!("{other:?}"),
     })
 }
-
-#[deprecated = "renamed to `outcome_warning`"]
-#[doc(hidden)]
-pub use outcome_warning as trouble;
 
 fn refusal(refusal: &Refusal) -> String {
     match refusal {

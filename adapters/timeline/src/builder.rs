@@ -179,11 +179,6 @@ impl Builder {
         }
     }
 
-    /// Like [`record`](Self::record), for a [`flight::Step`].
-    pub fn step(&mut self, process: u32, at: Time, step: &flight::Step) {
-        self.record(process, at, &step.clone().into());
-    }
-
     /// Records an injected fault. `summary` has the form `name: description`, `detail` explains it
     /// further, and `duration` is how long it lasts.
     pub fn struck(&mut self, at: Time, summary: String, detail: String, duration: Span) {

@@ -257,7 +257,7 @@ pub fn notice(notice: &Notice) -> String {
 pub fn evidence(cause: &Cause, evidence: &Evidence) -> String {
     let mut parts = Vec::new();
     let end = ends::of(cause, evidence).filter(|end| !end.is_plain());
-    parts.extend(end.map(|end| end.explanation().to_owned()));
+    parts.extend(end.map(|end| end.explanation.to_owned()));
     if let Some(phase) = evidence.phase {
         parts.push(format!("phase {phase:?}"));
     }

@@ -1,6 +1,6 @@
 //! HTML timelines of what a fleet's controllers did, from flight records and simulation runs. Any
 //! string in a record may be untrusted, so none is treated as markup. Users know this crate as
-//! `evenkeel::page`.
+//! `evenkeel::timeline`.
 
 mod bounded;
 mod builder;

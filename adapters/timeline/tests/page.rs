@@ -2,13 +2,15 @@
 
 use evenkeel_core::{
     Controller, ExecutorId, Input, Output, Revision, Time, defaults,
-    flight::{Head, Step},
+    flight::{Entry, Head},
     input::{
         Checkpoint, ContainerView, DesiredChange, DesiredGroup, EngineReport, Labels, LeaseResult,
-        Listing, Outcome, Phase, PodView, WatchEvent,
+        Phase,
     },
+    observed::{Listing, Outcome, PodView, WatchEvent},
 };
-use evenkeel_timeline::{self as page, Builder, Kind, Limits, Page, Source, VerdictKind};
+use evenkeel_timeline as page;
+use evenkeel_timeline::{Builder, Kind, Limits, Page, Source, VerdictKind};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -20,7 +22,7 @@ fn revision(number: u64) -> Revision {
 struct Recording {
     head: Head,
     controller: Controller,
-    steps: Vec<Step>,
+    steps: Vec<Entry>,
     group: &'static str,
 }
 
@@ -56,12 +58,7 @@ impl Recording {
             Input::Listed {
                 request,
                 started: Time(10),
-                outcome: Ok(Listing {
-                    revision: revision(1),
-                    pods: Vec::new(),
-                    claims: Vec::new(),
-                    undecodable: Vec::new(),
-                }),
+                outcome: Ok(Listing::new(revision(1), Vec::new())),
             },
         );
         recording
@@ -85,9 +82,9 @@ impl Recording {
 
     fn feed(&mut self, at: u64, input: Input) {
         let at = Time(at);
-        self.controller.handle(at, input.clone());
+        self.controller.observe(at, input.clone());
         let outputs = std::iter::from_fn(|| self.controller.poll()).collect();
-        self.steps.push(Step { at, input, outputs });
+        self.steps.push(Entry::new(at, input, outputs));
     }
 
     fn outputs(&self) -> impl Iterator<Item = &Output> {
@@ -148,7 +145,7 @@ impl Recording {
             view.main = Some(ContainerView::Running);
         });
         let id = ExecutorId::new(1, 1);
-        recording.feed(60, Input::Engine(EngineReport::Registered(id)));
+        recording.feed(60, Input::from(EngineReport::Registered(id)));
         recording.observe_pod(70, 5, |view| {
             view.phase = Phase::Failed;
             view.main = Some(ContainerView::Terminated {
@@ -317,7 +314,7 @@ fn data_beyond_limits_is_omitted_and_reported() {
     let mut builder = Builder::with("flight", Source::Flight, "f".into(), limits);
     builder.begins(1, Time(0), recording.head.clone());
     for step in &recording.steps {
-        builder.step(1, step.at, step);
+        builder.record(1, step.at, step);
     }
     let page = builder.finish();
     assert!(page.lanes.len() <= 5 && page.marks.len() <= 10 && page.steps.len() <= 8);

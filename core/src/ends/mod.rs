@@ -6,7 +6,6 @@
 
 mod table;
 
-pub use crate::compat::{names::ends::*, shown};
 pub use table::TABLE;
 
 use crate::{
@@ -19,6 +18,7 @@ use std::sync::LazyLock;
 
 /// A row of the termination table: one way in which an executor can terminate.
 #[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
 pub struct End {
     /// The row's name, such as `own_disk_limit`. It is more specific than the cause.
     pub name: &'static str,
@@ -29,40 +29,15 @@ pub struct End {
     /// The party that caused the termination.
     pub by: By,
     /// The cause that the termination is reported as.
-    #[deprecated = "use `reported_as()`"]
-    pub told: ReportedAs,
+    pub reported_as: ReportedAs,
     /// A human-readable explanation, phrased to follow the cause.
-    #[deprecated = "use `explanation()`"]
-    pub says: &'static str,
+    pub explanation: &'static str,
     /// The source files in Kubernetes or the container runtime that produce this status.
     pub source: &'static str,
     /// Recorded traces of real pods that terminated this way, as file names in `tests/lives`.
-    #[deprecated = "use `recorded_traces()`"]
-    pub lives: &'static [&'static str],
+    pub recorded_traces: &'static [&'static str],
     /// Verbatim example statuses, which tests and the simulator use to terminate pods.
     pub examples: &'static [Example],
-}
-
-#[allow(deprecated, reason = "the fields keep their old names")]
-impl End {
-    /// Returns the cause that the termination is reported as.
-    #[must_use]
-    pub const fn reported_as(&self) -> ReportedAs {
-        self.told
-    }
-
-    /// Returns a human-readable explanation, phrased to follow the cause.
-    #[must_use]
-    pub const fn explanation(&self) -> &'static str {
-        self.says
-    }
-
-    /// Returns the file names, in `tests/lives`, of the recorded traces of real pods that
-    /// terminated this way.
-    #[must_use]
-    pub const fn recorded_traces(&self) -> &'static [&'static str] {
-        self.lives
-    }
 }
 
 /// The state that a pod must be in for a row to apply.
@@ -275,7 +250,7 @@ pub fn of(cause: &Cause, evidence: &Evidence) -> Option<&'static End> {
     };
     TABLE
         .iter()
-        .find(|end| end.reported_as().can_produce(cause) && end.matches(&signals))
+        .find(|end| end.reported_as.can_produce(cause) && end.matches(&signals))
 }
 
 /// Returns `true` if `reason` is one that Kueue gives when it stops a pod. Kueue uses the
@@ -351,7 +326,7 @@ impl End {
     /// the decision to delete the pod or on whether the executor had started successfully.
     #[must_use]
     pub const fn is_failure(&self) -> Option<bool> {
-        match self.reported_as() {
+        match self.reported_as {
             ReportedAs::Decision | ReportedAs::Completed(_) => None,
             ReportedAs::AppFailed | ReportedAs::OomKilled | ReportedAs::StartFailed(_) => {
                 Some(true)

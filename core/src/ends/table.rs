@@ -104,22 +104,20 @@ impl Example {
 
 /// Starts a row that matches any pod status, given its name, pod state, responsible party and
 /// reported cause.
-#[allow(deprecated, reason = "the fields keep their old names")]
 const fn end(name: &'static str, when: When, by: By, reported_as: ReportedAs) -> End {
     End {
         name,
         when,
         shows: &[ANYTHING],
         by,
-        told: reported_as,
-        says: "",
+        reported_as,
+        explanation: "",
         source: "",
-        lives: &[],
+        recorded_traces: &[],
         examples: &[],
     }
 }
 
-#[allow(deprecated, reason = "the fields keep their old names")]
 impl End {
     const fn patterns(self, patterns: &'static [Shows]) -> Self {
         Self {
@@ -130,7 +128,7 @@ impl End {
 
     const fn description(self, description: &'static str) -> Self {
         Self {
-            says: description,
+            explanation: description,
             ..self
         }
     }
@@ -141,7 +139,7 @@ impl End {
 
     const fn traces(self, traces: &'static [&'static str]) -> Self {
         Self {
-            lives: traces,
+            recorded_traces: traces,
             ..self
         }
     }

@@ -1,11 +1,7 @@
-//! What the controller observes: its inputs, as types that new versions can extend.
+//! What the controller observes: its inputs.
 //!
 //! Pass an [`Input`] to [`Controller::observe`](crate::Controller::observe). The types in this
 //! module are `#[non_exhaustive]`: a `match` needs a wildcard, and structs have constructors.
-//!
-//! The types of the same names in [`input`](crate::input) cannot grow, because programs construct
-//! them and match on them exhaustively. `From` converts in both directions, and both serialize to
-//! the same format.
 
 mod outcome;
 mod pod;

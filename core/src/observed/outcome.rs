@@ -3,7 +3,8 @@
 use super::PodView;
 use crate::{
     details::Reason,
-    input::{self, Failure},
+    flight::encoding::StoredRefusal,
+    input::Failure,
     types::{Name, Revision, Uid},
 };
 use serde::{Deserialize, Serialize};
@@ -40,7 +41,7 @@ pub enum Outcome {
 
 /// Why an action definitely had no effect.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
-#[serde(from = "input::Refusal", into = "input::Refusal")]
+#[serde(from = "StoredRefusal", into = "StoredRefusal")]
 #[non_exhaustive]
 pub enum Refusal {
     /// The request was never sent: connection refused, or a TLS or DNS error.
@@ -70,6 +71,14 @@ pub enum Refusal {
 }
 
 impl Refusal {
+    /// Message fragments that show a problem in the server itself: it has just started, or cannot
+    /// read its admission rules.
+    pub const SERVER_NOT_READY: [&str; 3] = [
+        "not yet ready to handle request",
+        "error looking up service account",
+        "error enforcing limit ranges",
+    ];
+
     /// Returns the refusal's message for people, if it has one.
     #[must_use]
     pub fn message(&self) -> Option<&str> {

@@ -58,7 +58,7 @@ const MAX_REMOVED_GROUPS: usize = 10_000;
 #[derive(Clone, Copy, Debug)]
 pub enum Change<'a> {
     /// An external input. [`Snapshot::observe`] takes the extensible type, and does not copy it.
-    Input(&'a crate::input::Input),
+    Input(&'a crate::observed::Input),
     /// A plan whose actions and notices have just been issued.
     Issued {
         /// The plan that was issued.

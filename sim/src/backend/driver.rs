@@ -12,7 +12,7 @@ use evenkeel::{
     },
     fake::World,
     port::{Cluster, Lease, LeaseError, ListParams, Request},
-    shell::{Identity, LeaseKeeper, LeaseStep},
+    runtime::{Identity, LeaseKeeper, LeaseStep},
 };
 use futures::StreamExt as _;
 use jiff::Timestamp;
@@ -113,7 +113,7 @@ impl Driver {
     pub fn list(&mut self, request: RequestId, options: ListParams, started: Time) {
         let (cluster, send, limit) = (self.cluster.clone(), self.sender(), self.request_timeout);
         let task = self.spawn(async move {
-            let outcome = cluster.list_pods(options, limit).await;
+            let outcome = cluster.list(options, limit).await;
             send(Input::Listed {
                 request,
                 started,
@@ -127,7 +127,7 @@ impl Driver {
         let (cluster, send) = (self.cluster.clone(), self.sender());
         let task = self.spawn(async move {
             let send = |event| send(Input::Watched { request, event });
-            match cluster.watch_pods(from).await {
+            match cluster.watch(from).await {
                 Ok(mut events) => {
                     while let Some(event) = events.next().await {
                         send(event);

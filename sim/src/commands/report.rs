@@ -1,7 +1,7 @@
 //! `evenkeel-sim report`: renders a test case or a flight record as an HTML report.
 
 use super::is_dash;
-use evenkeel::{page, shell};
+use evenkeel::runtime;
 use evenkeel_sim::{
     pages,
     search::play_recorded,
@@ -43,7 +43,7 @@ pub struct Args {
 
 /// A rendered report, and the exit code that the command returns for it.
 struct Rendered {
-    page: page::Page,
+    page: evenkeel::timeline::Page,
     code: ExitCode,
 }
 
@@ -77,7 +77,7 @@ impl Args {
         })?;
         let name = self.file.file_name().unwrap_or(self.file.as_os_str());
         let name = name.to_string_lossy();
-        if shell::is_record(&self.file) {
+        if runtime::is_record(&self.file) {
             return render_flight_record(&file, &name, BufReader::new(opened));
         }
         let (case, expected) = TestCase::read(&self.file)
@@ -109,9 +109,9 @@ fn render_test_case(
     let (result, recorder) = play_recorded(case);
     let page = pages::page(name, case, expected, &result, &recorder);
     let code = match page.verdict.standing {
-        page::VerdictKind::Well => ExitCode::SUCCESS,
-        page::VerdictKind::Broken => ExitCode::from(1),
-        page::VerdictKind::Differs => {
+        evenkeel::timeline::VerdictKind::Well => ExitCode::SUCCESS,
+        evenkeel::timeline::VerdictKind::Broken => ExitCode::from(1),
+        evenkeel::timeline::VerdictKind::Differs => {
             eprintln!("evenkeel-sim: {file}: {}", page.verdict.says);
             ExitCode::from(2)
         }
@@ -121,11 +121,11 @@ fn render_test_case(
 
 fn render_flight_record(file: &str, name: &str, record: impl BufRead) -> Result<Rendered, String> {
     let (page, truncated) =
-        page::of_flight(name, record).map_err(|error| format!("{file}: {error}"))?;
+        evenkeel::timeline::of_flight(name, record).map_err(|error| format!("{file}: {error}"))?;
     if truncated {
         eprintln!("evenkeel-sim: {file}: ignoring the incomplete last line of the flight record");
     }
-    let code = if page.verdict.standing == page::VerdictKind::Differs {
+    let code = if page.verdict.standing == evenkeel::timeline::VerdictKind::Differs {
         eprintln!("evenkeel-sim: {file}: {}", page.verdict.says);
         ExitCode::from(2)
     } else {

@@ -170,9 +170,3 @@ impl Engine for NoEngine {
         Duties::NONE
     }
 }
-
-// Earlier names, for programs that were written against them.
-#[doc(hidden)]
-pub use self::{
-    BasicEngine as Plain, EngineBehavior as Habits, EngineContext as Say, default_engine as usual,
-};

@@ -364,7 +364,3 @@ fn generate_claims(rng: &mut Generator) -> Claims {
         wait: rng.percent(40),
     }
 }
-
-// Earlier names, for programs that were written against them.
-#[doc(hidden)]
-pub use self::test_case as story;

@@ -12,7 +12,3 @@ mod shrink;
 pub use jobs::{Failure, Progress, Search, SearchResult};
 pub use play::{FLEET, RunResult, config, play, play_recorded, play_with};
 pub use shrink::{drop_chunks, shrink};
-
-// Earlier names, for programs that were written against them.
-#[doc(hidden)]
-pub use self::{Failure as Found, RunResult as Played, SearchResult as Sum};

@@ -85,7 +85,7 @@ impl Simulation {
         self.world.set_scheduler(true);
         self.world.set_quota(None);
         self.world.heal();
-        let baseline = self.setup.world.fault_profile().clone();
+        let baseline = self.setup.world.fault_profile.clone();
         self.world.set_fault_profile(baseline);
         for verb in [
             Verb::Create,

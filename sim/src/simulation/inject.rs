@@ -596,7 +596,7 @@ impl Simulation {
             FaultTimer::SendEngineState(serial) => self.send_engine_state(serial),
             FaultTimer::Unschedulable => self.world.set_scheduler(true),
             FaultTimer::FaultProfile => {
-                let baseline = self.setup.world.fault_profile().clone();
+                let baseline = self.setup.world.fault_profile.clone();
                 self.world.set_fault_profile(baseline);
             }
             FaultTimer::Quota => self.world.set_quota(None),

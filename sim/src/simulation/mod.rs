@@ -31,7 +31,7 @@ use evenkeel::{
         output::Notice,
     },
     fake::{Exit, World, WorldConfig},
-    shell::RequestMaker,
+    runtime::RequestMaker,
     template::Templates,
 };
 pub use heal::FleetSummary;
@@ -153,7 +153,7 @@ impl Simulation {
                 groups: setup.wishes.clone(),
                 ..DesiredState::default()
             },
-            rng: fastrand::Rng::with_seed(setup.world.fault_profile().seed),
+            rng: fastrand::Rng::with_seed(setup.world.fault_profile.seed),
             network: Network::default(),
             dispatched_revision: world.revision(),
             world,

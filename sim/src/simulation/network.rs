@@ -14,7 +14,7 @@ use evenkeel::{
         output::{Action, LeaseOperation, Why},
     },
     port::{Lease, LeaseError, LeaseRequest, ListParams, Request},
-    shell::{LeaseStep, always_ours},
+    runtime::{LeaseStep, always_ours},
 };
 use std::collections::VecDeque;
 

@@ -11,7 +11,7 @@ use evenkeel::{
     },
     fake::{WatchId, World},
     port::{Lease, LeaseError},
-    shell::{Identity, LeaseKeeper},
+    runtime::{Identity, LeaseKeeper},
 };
 use jiff::Timestamp;
 use std::collections::{BTreeMap, VecDeque};

@@ -104,11 +104,3 @@ impl Default for Cluster {
         }
     }
 }
-
-// Earlier names, for programs that were written against them.
-#[doc(hidden)]
-pub use self::{
-    Event as What, ExecutorReport as Report, ExpectedViolation as Verdict, ForeignPod as Strange,
-    GroupSpec as Wanted, ParseError as NoStory, PodFault as PodFate, RequestFault as Fate,
-    SpecChange as Wish, Termination as Way, TestCase as Story,
-};

@@ -15,13 +15,14 @@ use evenkeel::{
         observed::{Input, Outcome},
         output::{Action, LeaseOperation, Why},
     },
-    port::{Request, observer::Step},
+    port::{Request, Step},
 };
 use evenkeel_sim::invariants::{Checker, Fact, all_invariants};
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, HashMap},
     sync::Arc,
 };
+use tokio::task;
 
 /// The invariants against surplus, leaked and duplicated pods. The others test only Evenkeel itself.
 const POD_INVARIANTS: [&str; 3] = ["S1", "S2", "S3"];
@@ -41,7 +42,9 @@ pub(crate) struct Checks {
     /// The actions that have no result yet.
     actions: BTreeMap<(u32, ActionId), Sent>,
     /// The action of the request that is about to be submitted.
-    sent: Option<Sent>,
+    /// The action that each task is submitting. A wrapper may delay a request, so several can be
+    /// on their way to the cluster.
+    sent: HashMap<task::Id, Sent>,
     /// The newest controller's reports, and the requests that it has received.
     status: Option<Arc<Status>>,
     shutdown: Option<Shutdown>,
@@ -68,7 +71,7 @@ impl Checks {
             controllers: 0,
             running: BTreeSet::new(),
             actions: BTreeMap::new(),
-            sent: None,
+            sent: HashMap::new(),
             status: None,
             shutdown: None,
             dropped: None,
@@ -86,7 +89,7 @@ impl Checks {
     }
 
     pub fn take_sent(&mut self) -> Option<Sent> {
-        self.sent.take()
+        self.sent.remove(&task::try_id()?)
     }
 
     /// Returns whether a fleet with `on_drop` is still shutting down, which delays the end of `main`.
@@ -158,7 +161,8 @@ impl State {
                 }
             }
             Step::Sending(at, action) => {
-                self.checks.sent = self.checks.actions.get(&(process, action)).cloned();
+                let sent = self.checks.actions.get(&(process, action)).cloned();
+                self.checks.sent.extend(task::try_id().zip(sent));
                 self.observe(&Fact::RequestSent {
                     process,
                     at,

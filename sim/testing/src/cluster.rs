@@ -10,20 +10,16 @@ use crate::{
 use async_trait::async_trait;
 use evenkeel::{
     Cluster, Span,
-    api::{
-        answer::{self, Write},
-        view::resized,
-        waits::{self, PendingReason},
-    },
+    api::waits::{self, PendingReason},
     core::{
-        Name, Revision, Uid,
-        input::{self, Failure},
+        Name, Revision,
+        input::Failure,
         observed::{Error, Listing, Outcome, WatchEnd, WatchEvent},
     },
-    fake::{self, Kind, Patch, WatchId, World},
+    fake::{self, Kind, WatchId, World},
     port::{
-        Lease, LeaseError, LeaseRequest, ListParams, Request,
-        observer::{Observer, Step},
+        AvoidedNodes, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, ListParams, Observer,
+        Request, Simulated, Step,
     },
 };
 use evenkeel_sim::test_case::Verb;
@@ -102,6 +98,16 @@ impl Connection {
         }
         pending().await
     }
+
+    /// Applies a write without latency. The only fault that affects it is an outage.
+    fn write_immediately(&self, request: &Request) -> Outcome {
+        let Some(mut state) = self.state_if_alive().filter(|it| it.is_api_reachable()) else {
+            return Outcome::Unclear(Failure::Unreachable.into());
+        };
+        let outcome = state.world.submit(&self.fleet, request);
+        state.publish_changes();
+        outcome
+    }
 }
 
 #[async_trait]
@@ -110,24 +116,7 @@ impl Cluster for Connection {
         &self.fleet
     }
 
-    fn place(&self) -> Option<String> {
-        Some("a simulated cluster".to_owned())
-    }
-
-    fn wall_clock(&self) -> jiff::Timestamp {
-        World::wall(self.state().now())
-    }
-
-    fn driver_name(&self) -> Option<String> {
-        Some(self.state().checks.holder())
-    }
-
-    fn observer(&self) -> Option<Arc<dyn Observer>> {
-        let controller = self.state().checks.next_controller();
-        Some(Arc::new(ControllerObserver(self.clone(), controller)))
-    }
-
-    async fn list_pods(&self, options: ListParams, limit: Duration) -> Result<Listing, Error> {
+    async fn list(&self, options: ListParams, limit: Duration) -> Result<Listing, Error> {
         let target = Target(Verb::List, Kind::Pods, fake::Verb::List);
         let describe = || "a list of the pods".to_owned();
         let list = self.request(target, describe, move |state, _| {
@@ -137,7 +126,7 @@ impl Cluster for Connection {
         Ok(listed.unwrap_or(Err(Failure::TimedOut))?)
     }
 
-    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
         let target = Target(Verb::Watch, Kind::Pods, fake::Verb::Watch);
         let describe = || "a watch request".to_owned();
         let open = self.request(target, describe, move |state, _| {
@@ -148,48 +137,15 @@ impl Cluster for Connection {
     }
 
     async fn submit(&self, request: Request) -> Outcome {
-        let (target, what, name) = classify(&request);
+        let Some((target, what, name)) = classify(&request) else {
+            return self.write_immediately(&request);
+        };
         let describe = move || format!("the request to {what} {name}");
         let sent = self.state().checks.take_sent();
         self.request(target, describe, move |state, is_late| {
             apply_write(state, &request, sent, is_late)
         })
         .await
-    }
-
-    async fn resize_of(&self, pod: &str, limit: u64) -> Option<(Name, u64)> {
-        resized(self.state().world.pod(pod)?, limit)
-    }
-
-    async fn annotate(
-        &self,
-        pod: &str,
-        uid: &Uid,
-        annotations: &[(&'static str, Option<&'static str>)],
-    ) -> input::Outcome {
-        let Some(mut state) = self.state_if_alive().filter(|it| it.is_api_reachable()) else {
-            return Outcome::Unclear(Failure::Unreachable.into()).into();
-        };
-        let owned =
-            |(key, value): &(&str, Option<&str>)| ((*key).to_owned(), value.map(str::to_owned));
-        let patch = Patch {
-            uid: Some(uid.clone()),
-            annotations: annotations.iter().map(owned).collect(),
-            ..Patch::default()
-        };
-        let patched = state.world.api(&self.fleet).patch(pod, &patch);
-        state.publish_changes();
-        match patched {
-            Ok(_) => input::Outcome::Done {
-                revision: Revision::new(state.world.revision()),
-                uid: Some(uid.clone()),
-            },
-            Err(refused) => answer::outcome(Write::Patch, &refused).into(),
-        }
-    }
-
-    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
-        waits::of_status(self.state().world.pod(pod)?)
     }
 
     async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
@@ -207,28 +163,51 @@ impl Cluster for Connection {
         .await
     }
 
-    fn calls(&self) -> BTreeMap<&'static str, u64> {
-        self.state().world.calls(&self.fleet)
+    fn info(&self) -> ClusterInfo {
+        ClusterInfo::new("a simulated cluster")
     }
 
-    async fn list(&self, options: ListParams) -> Result<input::Listing, Failure> {
-        Ok(self.list_pods(options, Duration::MAX).await?.into())
+    async fn prepare(&self, request: Request, avoid: &AvoidedNodes) -> Request {
+        self.state().world.prepare(request, avoid)
     }
 
-    async fn watch(
-        &self,
-        from: Revision,
-    ) -> Result<BoxStream<'static, input::WatchEvent>, input::WatchEnd> {
-        Ok(self.watch_pods(from).await?.map(Into::into).boxed())
+    fn simulated(&self) -> Option<&dyn Simulated> {
+        Some(self)
     }
 
-    async fn execute(&self, request: Request) -> input::Outcome {
-        self.submit(request).await.into()
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
     }
 }
 
-/// Returns a write's type, what it does, and the name of its object.
-fn classify(request: &Request) -> (Target, &'static str, Name) {
+impl Inspect for Connection {
+    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
+        waits::of_status(self.state().world.pod(pod)?)
+    }
+
+    fn calls(&self) -> BTreeMap<&'static str, u64> {
+        self.state().world.calls(&self.fleet)
+    }
+}
+
+impl Simulated for Connection {
+    fn wall_clock(&self) -> jiff::Timestamp {
+        World::wall(self.state().now())
+    }
+
+    fn driver_name(&self) -> String {
+        self.state().checks.holder()
+    }
+
+    fn observer(&self) -> Arc<dyn Observer> {
+        let controller = self.state().checks.next_controller();
+        Arc::new(ControllerObserver(self.clone(), controller))
+    }
+}
+
+/// Returns a write's type, what it does, and the name of its object. Returns `None` for a write that
+/// is not an action of the controller.
+fn classify(request: &Request) -> Option<(Target, &'static str, Name)> {
     use fake::Verb::{Create, Delete, Patch};
     let (verb, kind, api_verb, what, name) = match request {
         Request::Create { name, .. } => (Verb::Create, Kind::Pods, Create, "create pod", name),
@@ -239,8 +218,9 @@ fn classify(request: &Request) -> (Target, &'static str, Name) {
             (Verb::Claim, Kind::Claims, Create, "create claim", name)
         }
         Request::DeleteClaim { name } => (Verb::Claim, Kind::Claims, Delete, "delete claim", name),
+        _ => return None,
     };
-    (Target(verb, kind, api_verb), what, name.clone())
+    Some((Target(verb, kind, api_verb), what, name.clone()))
 }
 
 fn apply_write(state: &mut State, request: &Request, sent: Option<Sent>, is_late: bool) -> Outcome {

@@ -15,7 +15,7 @@ fn pod_that_is_created_after_the_shutdown_is_not_a_leak() {
             sleep(secs(15)).await;
             serve(cluster.clone(), template(), 20).await;
             sleep(secs(300)).await;
-            let listing = cluster.list_pods(ListParams::default(), secs(30)).await;
+            let listing = cluster.list(ListParams::default(), secs(30)).await;
             let has_pod = listing.is_ok_and(|listing| !listing.pods.is_empty());
             HAS_SEEN_POD.fetch_or(has_pod, Ordering::Relaxed);
         })

@@ -11,3 +11,4 @@ mod processes;
 mod readme;
 mod reports;
 mod runtime;
+mod wrapper;

@@ -22,6 +22,7 @@ use std::{
     num::NonZero,
     path::Path,
     sync::{Arc, LazyLock},
+    time::Duration,
 };
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -94,8 +95,8 @@ pub fn story(data: &[u8]) {
 
 /// Replays a flight record and renders its report page.
 pub fn flight_record(data: &[u8]) {
-    let _ = evenkeel::shell::replay(data);
-    let _ = evenkeel::page::of_flight("flight.jsonl", data);
+    let _ = evenkeel::runtime::replay(data);
+    let _ = evenkeel::timeline::of_flight("flight.jsonl", data);
 }
 
 const FIRST: Revision = Revision(NonZero::<u64>::MIN);
@@ -129,7 +130,7 @@ pub fn listing(data: &[u8]) {
             all: true,
             claims: true,
         };
-        let _ = cluster(data).list(options).await;
+        let _ = cluster(data).list(options, Duration::MAX).await;
     });
 }
 
@@ -155,8 +156,8 @@ pub fn answer(data: &[u8]) {
             uid: Some(Uid::from("u")),
             revision: Some(FIRST),
         };
-        cluster.execute(create).await;
-        cluster.execute(delete).await;
+        cluster.submit(create).await;
+        cluster.submit(delete).await;
         let _ = cluster.lease(LeaseRequest::Get).await;
     });
 }

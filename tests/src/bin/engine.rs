@@ -10,7 +10,7 @@ use evenkeel::{
     Event, Fleet, PodTemplate,
     core::{Span, Status, config::Shrink, input::Shutdown, output::Notice},
     kube::{KubeCluster, KubeOptions},
-    shell::Sink,
+    runtime::Sink,
 };
 use serde_json::{Value, json};
 use std::{error::Error, fs::File, io::BufWriter, sync::Arc};

@@ -32,7 +32,7 @@ pub struct Held {
 
 /// A request for one executor.
 pub struct Request {
-    /// The fields that every driver accepts.
+    /// The fields that describe the job.
     basic: Value,
     /// The same on every connection, so that the request keeps its place in the queue.
     id: String,
@@ -78,14 +78,6 @@ impl Request {
             }
         }
         body
-    }
-
-    /// Returns the body for a driver that does not support request ids.
-    pub fn legacy_body(&self, held: Option<&Held>) -> Value {
-        match held {
-            Some(held) => json!({"keep": [held.receipt], "log": true}),
-            None => self.basic.clone(),
-        }
     }
 }
 

@@ -35,8 +35,6 @@ const RECONNECT_TIMEOUT: Duration = Duration::from_secs(120);
 const RECONNECT_DELAY: Duration = Duration::from_millis(500);
 /// How long after `--timeout` to wait for the pool's own refusal.
 const TIMEOUT_GRACE: Duration = Duration::from_secs(2);
-/// How long to wait before reporting a wait, if the driver sends no `waiting` notices.
-const LEGACY_WAIT_DELAY: Duration = Duration::from_secs(2);
 /// The exit status after `--timeout`, as in timeout(1).
 const TIMED_OUT: Exit = Exit::Code(124);
 /// The exit status of a process that SIGPIPE has killed.
@@ -71,8 +69,6 @@ pub struct Session<'a> {
     /// The reason for the wait that was printed last, until an executor is hired.
     wait_reason: Option<String>,
     wait_reporter: WaitReporter,
-    /// Whether the driver is too old to support request ids.
-    is_legacy: bool,
     is_output_complete: bool,
 }
 
@@ -89,7 +85,6 @@ impl<'a> Session<'a> {
             last_contact: None,
             wait_reason: None,
             wait_reporter: WaitReporter::new(&args.pool),
-            is_legacy: false,
             is_output_complete: true,
         }
     }
@@ -125,8 +120,6 @@ impl<'a> Session<'a> {
         let is_recent = |contact: Instant| contact.elapsed() < RECONNECT_TIMEOUT;
         match self.held {
             Some(_) => self.last_contact.is_some_and(is_recent),
-            // An old driver may have handed over the arguments, so a retry could run the job twice.
-            None if self.is_legacy => false,
             None => self.args.wait_for_pool || self.last_contact.is_some_and(is_recent),
         }
     }
@@ -154,10 +147,7 @@ impl<'a> Session<'a> {
             Err(error) if self.last_contact.is_some() => return End::Unreachable(error),
             Err(error) => return End::Final(Err(error)),
         };
-        let body = match self.is_legacy {
-            true => self.request.legacy_body(self.held.as_ref()),
-            false => self.request.body(self.held.as_ref(), self.remaining_wait()),
-        };
+        let body = self.request.body(self.held.as_ref(), self.remaining_wait());
         match api.open_stream(Method::POST, "hires", Some(&body)) {
             Ok(stream) => self.follow(&api, stream),
             Err(error) => self.on_request_error(error),
@@ -168,16 +158,8 @@ impl<'a> Session<'a> {
         let (code, is_transient) = (error.code, is_transient(&error));
         let error = CliError::from(error);
         match code {
-            Some(422) if !self.is_legacy && error.1.contains("unknown field") => {
-                if self.request.needs_payload() {
-                    let reason = "the pool's driver is too old for --file and --stdin";
-                    return End::error(Exit::Usage, reason);
-                }
-                self.is_legacy = true;
-                self.connect()
-            }
             // The user has too many requests. The pool has not accepted this one.
-            Some(429) if self.held.is_none() && !self.is_legacy => {
+            Some(429) if self.held.is_none() => {
                 self.last_contact = Some(Instant::now());
                 self.report_wait("too_many_requests", error.1);
                 End::Disconnected
@@ -191,23 +173,14 @@ impl<'a> Session<'a> {
     fn follow(&mut self, api: &Api, mut stream: ResponseStream<'_>) -> End {
         let mut buffer = Vec::new();
         loop {
-            let contact = Instant::now();
-            self.last_contact = Some(contact);
+            self.last_contact = Some(Instant::now());
             let is_waiting = self.held.is_none();
             let mut limit = READ_TIMEOUT;
             if let Some(remaining) = self.remaining_wait().filter(|_| is_waiting) {
                 limit = limit.min(remaining.saturating_add(TIMEOUT_GRACE));
             }
-            let is_unexplained = self.is_legacy && is_waiting && self.wait_reason.is_none();
-            if is_unexplained {
-                limit = LEGACY_WAIT_DELAY;
-            }
             match stream.next_within(limit) {
                 Ok(Some(chunk)) => buffer.extend(chunk),
-                Err(_) if is_unexplained && contact.elapsed() >= limit => {
-                    let message = "none is free, or you have reached your limit";
-                    self.report_wait("busy", message.to_owned());
-                }
                 Ok(None) | Err(_) => return End::Disconnected,
             }
             while let Some(end) = buffer.iter().position(|byte| *byte == b'\n') {
@@ -234,9 +207,6 @@ impl<'a> Session<'a> {
             "reserved" => {
                 self.hold(executor, text("receipt"));
                 return self.start(api, executor, &notice["versions"]);
-            }
-            "kept" if self.is_legacy => {
-                self.report_gap("the pool's driver is too old to resume the output");
             }
             "hired" => {
                 self.hold(executor, text("receipt"));

@@ -7,7 +7,9 @@ use crate::{
     messages::executors,
     print,
 };
-use evenkeel::{core::types::ID_PART_MAX, operator::GROUP, shell::ScaleError, status::FleetStatus};
+use evenkeel::{
+    core::types::ID_PART_MAX, operator::GROUP, runtime::ScaleError, status::FleetStatus,
+};
 use http::Method;
 use serde_json::json;
 use std::{

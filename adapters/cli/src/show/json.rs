@@ -79,7 +79,7 @@ impl<W: Write + Send> RunView for Json<W> {
             Event::Action { id, action } => {
                 self.write_event("action", now, to_json::action(*id, action))
             }
-            Event::Answer { id, outcome } => match messages::outcome_warning(outcome) {
+            Event::Answer { id, outcome } => match messages::outcome_error(outcome) {
                 Some(warning) => {
                     self.write_event("answer", now, json!({"id": id.0, "trouble": warning}))
                 }
@@ -121,13 +121,16 @@ impl<W: Write + Send> RunView for Json<W> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use evenkeel::core::{
-        ActionId, ExecutorId,
-        input::{Failure, Outcome},
-        output::{Action, Cause, Evidence, Notice},
-        plan::Finding,
+    use evenkeel::{
+        core::{
+            ActionId, ExecutorId,
+            input::Failure,
+            observed::Outcome,
+            output::{Action, Cause, Evidence, Notice},
+            plan::Finding,
+        },
+        driver::command::Tally,
     };
-    use evenkeel::driver::command::Tally;
 
     #[test]
     fn every_line_has_a_type_and_summary_comes_last() {
@@ -157,7 +160,7 @@ mod tests {
                 Span(20),
                 &Event::Answer {
                     id: ActionId(1),
-                    outcome: Outcome::Unclear(Failure::TimedOut),
+                    outcome: Outcome::Unclear(Failure::TimedOut.into()),
                 },
             )?;
             json.event(Span(30), &Event::Notice(lost))?;

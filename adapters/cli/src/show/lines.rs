@@ -107,7 +107,7 @@ impl<W: Write + Send> RunView for Lines<W> {
             }
             Event::Answer { id, outcome } => {
                 let action = self.in_flight.remove(id).unwrap_or_default();
-                let Some(warning) = messages::outcome_warning(outcome) else {
+                let Some(warning) = messages::outcome_error(outcome) else {
                     return Ok(());
                 };
                 format!("{action}: {warning}")
@@ -196,13 +196,16 @@ pub fn summary_lines(summary: &Summary) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use evenkeel::core::{
-        ExecutorId, Time,
-        input::{Failure, Outcome},
-        output::{Action, Cause, Evidence, Notice},
-        plan::{Class, GroupStatus, Unfilled, Unmet},
+    use evenkeel::{
+        core::{
+            ExecutorId, Time,
+            input::Failure,
+            observed::Outcome,
+            output::{Action, Cause, Evidence, Notice},
+            plan::{Class, GroupStatus, Unfilled, Unmet},
+        },
+        driver::command::Tally,
     };
-    use evenkeel::driver::command::Tally;
 
     fn status(running: u64, at_target: bool) -> Arc<Status> {
         let unmet = BTreeMap::from([(
@@ -275,7 +278,7 @@ mod tests {
                 Span(40),
                 &Event::Answer {
                     id: two,
-                    outcome: Outcome::Unclear(Failure::TimedOut),
+                    outcome: Outcome::Unclear(Failure::TimedOut.into()),
                 },
             )?;
             lines.status(Span(100), &status(0, false))?;

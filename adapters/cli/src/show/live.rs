@@ -219,7 +219,7 @@ impl RunView for Live {
             }
             Event::Answer { id, outcome } => {
                 let action = self.in_flight.remove(id).unwrap_or_default();
-                if let Some(warning) = messages::outcome_warning(outcome) {
+                if let Some(warning) = messages::outcome_error(outcome) {
                     self.push(format!("{action}: {warning}"), BAD);
                 }
             }

@@ -5,13 +5,14 @@ use crate::{args::Format, exit::Exit, messages, print};
 use evenkeel::{
     core::{
         Controller, ExecutorId, Group, Input, Output, Span, Time,
-        input::{Checkpoint, DesiredChange, LeaseResult, Listing},
+        input::{Checkpoint, DesiredChange, LeaseResult},
+        observed::Listing,
         output::Why,
         plan::Unmet,
     },
     driver::command::CurrentState,
     file::FleetFile,
-    meaning, shell,
+    runtime,
 };
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -73,10 +74,10 @@ pub struct ReleaseReason {
 /// Prints the predicted changes.
 pub fn print_preview(file: &FleetFile, current: CurrentState, format: Format) -> Exit {
     let lease = current.lease.as_ref().ok().and_then(Option::as_ref);
-    let memory = lease.map(shell::memory_of).unwrap_or_default();
+    let memory = lease.map(runtime::memory_of).unwrap_or_default();
     let header = format_header(file, &current);
     let listing = match lease {
-        Some(lease) => shell::as_said(lease, current.listing),
+        Some(lease) => runtime::as_said(lease, current.listing),
         None => current.listing,
     };
     let previews = predict(file, listing, memory);
@@ -103,7 +104,7 @@ pub fn print_preview(file: &FleetFile, current: CurrentState, format: Format) ->
 /// Formats the header line, which names the fleet and its current lease holder.
 fn format_header(file: &FleetFile, current: &CurrentState) -> String {
     let holder = current.lease.as_ref();
-    let holder = match holder.map(|lease| lease.as_ref().and_then(shell::keeper_of)) {
+    let holder = match holder.map(|lease| lease.as_ref().and_then(runtime::keeper_of)) {
         Ok(Some(holder)) => {
             format!("managed by {holder}; this preview uses the file and the saved targets")
         }
@@ -165,13 +166,13 @@ fn predict(
         whole: Some(file.desired_groups()),
         ..DesiredChange::default()
     };
-    controller.handle(now, Input::Desired(change));
+    controller.observe(now, Input::Desired(change));
     let held = LeaseResult::Held {
         incarnation: newest.unwrap_or(0).saturating_add(1),
         until: Time::NEVER,
         memory,
     };
-    controller.handle(now, Input::Lease(held));
+    controller.observe(now, Input::Lease(held));
     let list_request = std::iter::from_fn(|| controller.poll()).find_map(|output| match output {
         Output::List { request, .. } => Some(request),
         _ => None,
@@ -182,7 +183,7 @@ fn predict(
             started: now,
             outcome: Ok(listing),
         };
-        controller.handle(now, listed);
+        controller.observe(now, listed);
     }
     let on_fallbacks = controller.snapshot().fallbacks_in_use();
     let on_fallbacks: BTreeSet<&Group> = on_fallbacks.map(|(group, _)| group).collect();
@@ -233,7 +234,7 @@ fn predict(
 }
 
 fn release_reason(reason: Why, is_in_file: bool) -> ReleaseReason {
-    let rule = meaning::rule(reason);
+    let rule = evenkeel::explanations::rule(reason);
     let (key, description) = match reason {
         // A dry run has no engine, so both kinds of scale-down come from the file's target.
         Why::Shrink1 | Why::Shrink2 => ("more than desired", "more than desired"),
@@ -263,21 +264,13 @@ fn release_reason(reason: Why, is_in_file: bool) -> ReleaseReason {
 mod tests {
     use super::*;
     use evenkeel::{
-        core::{
-            Revision,
-            input::{BackoffCheckpoint, PodView},
-        },
+        core::{Revision, input::BackoffCheckpoint, observed::PodView},
         file,
     };
     use serde_json::json;
 
     fn listing(pods: Vec<PodView>) -> Listing {
-        Listing {
-            revision: Revision::new(1).expect("revision is not 0"),
-            pods,
-            claims: Vec::new(),
-            undecodable: Vec::new(),
-        }
+        Listing::new(Revision::new(1).expect("revision is not 0"), pods)
     }
 
     #[test]

@@ -13,7 +13,7 @@ use evenkeel_core::{
     observed::{self, Listing, Outcome, WatchEnd, WatchEvent},
 };
 use evenkeel_port::{
-    Cluster, JobErrors, Lease, LeaseError, LeaseRequest, ListParams, Request, Unsupported,
+    Cluster, Inspect, JobErrors, Lease, LeaseError, LeaseRequest, ListParams, Request, Unsupported,
     util::lock,
 };
 use evenkeel_store::{SharedStore, StoreClient};
@@ -112,24 +112,24 @@ impl Cluster for BackendCluster {
         Ok(())
     }
 
-    async fn list_pods(
+    async fn list(
         &self,
         options: ListParams,
         timeout: Duration,
     ) -> Result<Listing, observed::Error> {
         let result = self.shared.complete_list(options.all, timeout).await;
         result.map_err(|error| error.observed())?;
-        self.client.list_pods(options, timeout).await
+        self.client.list(options, timeout).await
     }
 
     /// The watch ends when a poll fails, because it would otherwise claim that nothing has changed.
-    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
         let failed = |error: Error| WatchEnd::Failed(error.observed());
         self.shared.start_tasks();
         if let Some(error) = self.shared.poll_failure().now_or_never() {
             return Err(failed(error));
         }
-        let events = self.client.watch_pods(from).await?;
+        let events = self.client.watch(from).await?;
         let open = Some((events, Arc::clone(&self.shared)));
         let events = stream::unfold(open, move |open| async move {
             let (mut events, shared) = open?;
@@ -158,6 +158,7 @@ impl Cluster for BackendCluster {
             Request::Resize { .. } | Request::CreateClaim { .. } | Request::DeleteClaim { .. } => {
                 Err(Error::invalid("claims and resizing are not supported on a back end").outcome())
             }
+            _ => Err(Request::unsupported()),
         };
         response.unwrap_or_else(|outcome| outcome)
     }
@@ -166,6 +167,12 @@ impl Cluster for BackendCluster {
         self.shared.lease(request).await
     }
 
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
+    }
+}
+
+impl Inspect for BackendCluster {
     /// The reason is not part of the pod, because each change would fail a conditional delete.
     fn waits_for(&self, pod: &str) -> Option<PendingReason> {
         let tracker = self.shared.tracker();
@@ -191,6 +198,4 @@ impl Cluster for BackendCluster {
     fn calls(&self) -> BTreeMap<&'static str, u64> {
         self.shared.calls()
     }
-
-    evenkeel_port::derive_frozen_methods!();
 }

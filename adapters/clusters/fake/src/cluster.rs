@@ -1,20 +1,21 @@
 //! Implements [`Cluster`] for a [`World`], driven by tokio's clock.
 
-use super::{Patch, WatchId, port_requests::Pages, world::World};
+use super::{WatchId, port_requests::Pages, world::World};
 use async_trait::async_trait;
 use evenkeel_api::{
-    answer, answer::Write, pod::OwnerReference, view::resized, waits, waits::PendingReason,
+    pod::OwnerReference,
+    waits::{self, PendingReason},
 };
 use evenkeel_core::{
-    Name, Revision, Span, Time, Uid,
-    input::{self, Failure},
+    Name, Revision, Span, Time,
+    input::Failure,
     observed::{Error, Listing, Outcome, WatchEnd, WatchEvent},
 };
 use evenkeel_port::{
-    Cluster, Lease, LeaseError, LeaseRequest, ListParams, LogError, LogParams, LogText, Request,
-    util::lock,
+    AvoidedNodes, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, ListParams,
+    LogError, LogParams, LogText, Ownership, Request, util::lock,
 };
-use evenkeel_store::{Store, results::done};
+use evenkeel_store::Store;
 use futures::stream::{self, BoxStream, StreamExt as _};
 use std::{
     collections::BTreeMap,
@@ -175,11 +176,7 @@ impl Cluster for FakeCluster {
         &self.fleet
     }
 
-    fn place(&self) -> Option<String> {
-        Some("a fake cluster".to_owned())
-    }
-
-    async fn list_pods(&self, options: ListParams, timeout: Duration) -> Result<Listing, Error> {
+    async fn list(&self, options: ListParams, timeout: Duration) -> Result<Listing, Error> {
         let list = async {
             let mut pages = Pages::new(&self.fleet, options);
             while !self.request(|world| pages.next(world)).await? {}
@@ -189,7 +186,7 @@ impl Cluster for FakeCluster {
         Ok(listed.map_err(|_| Failure::TimedOut)??)
     }
 
-    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
         // Wrap the id immediately, so that the watch is closed even if this future is dropped.
         let open = |world: &mut World| -> Result<_, WatchEnd> {
             let id = world.open_pod_watch(&self.fleet, from)?;
@@ -214,47 +211,36 @@ impl Cluster for FakeCluster {
         }
     }
 
-    async fn resize_of(&self, pod: &str, limit: u64) -> Option<(Name, u64)> {
-        self.world(|world| resized(world.pod(pod)?, limit))
+    async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
+        self.request(|world| world.lease(&self.fleet, &request))
+            .await
     }
 
-    async fn annotate(
-        &self,
-        pod: &str,
-        uid: &Uid,
-        annotations: &[(&'static str, Option<&'static str>)],
-    ) -> input::Outcome {
-        let owned =
-            |(key, value): &(&str, Option<&str>)| ((*key).to_owned(), value.map(str::to_owned));
-        let patch = Patch {
-            uid: Some(uid.clone()),
-            annotations: annotations.iter().map(owned).collect(),
-            ..Patch::default()
-        };
-        let result = self
-            .request(|world| world.api(&self.fleet).patch(pod, &patch))
-            .await;
-        match result {
-            Ok(pod) => done(&pod.metadata).into(),
-            Err(refused) => answer::outcome(Write::Patch, &refused).into(),
-        }
+    fn info(&self) -> ClusterInfo {
+        ClusterInfo::new("a fake cluster")
     }
 
-    fn take_ownerless(&self) -> bool {
-        self.shared.lock().world.take_dropped_owners()
+    async fn prepare(&self, request: Request, avoid: &AvoidedNodes) -> Request {
+        self.world(|world| world.prepare(request, avoid))
     }
 
-    async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
-        self.world(|world| world.restore_owner(&self.fleet, owner));
-        Ok(())
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
+    }
+
+    fn ownership(&self) -> Option<&dyn Ownership> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl Inspect for FakeCluster {
+    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
+        self.world(|world| waits::of_status(world.pod(pod)?))
     }
 
     fn zone_of(&self, node: &str) -> Option<String> {
         self.world(|world| Some(world.nodes().get(node)?.zone.as_ref()?.to_string()))
-    }
-
-    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
-        self.world(|world| waits::of_status(world.pod(pod)?))
     }
 
     async fn log(&self, pod: &str, _: LogParams) -> Result<LogText, LogError> {
@@ -265,16 +251,21 @@ impl Cluster for FakeCluster {
         Err(LogError::None(message.to_owned()))
     }
 
-    async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
-        self.request(|world| world.lease(&self.fleet, &request))
-            .await
-    }
-
     fn calls(&self) -> BTreeMap<&'static str, u64> {
         self.world(|world| world.calls(&self.fleet))
     }
+}
 
-    evenkeel_port::derive_frozen_methods!();
+#[async_trait]
+impl Ownership for FakeCluster {
+    fn take_ownerless(&self) -> bool {
+        self.shared.lock().world.take_dropped_owners()
+    }
+
+    async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
+        self.world(|world| world.restore_owner(&self.fleet, owner));
+        Ok(())
+    }
 }
 
 /// The state of a watch stream. Dropping it closes the watch.

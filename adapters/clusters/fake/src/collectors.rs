@@ -22,7 +22,7 @@ const OWNER_GC_DELAY: Span = Span(500);
 
 impl World {
     pub(super) fn plan_orphan_collection(&mut self, node: &str) {
-        let after = self.config.fault_profile().pod_gc;
+        let after = self.config.fault_profile.pod_gc;
         self.set_timer(after, Timer::CollectOrphans(node.into()));
     }
 

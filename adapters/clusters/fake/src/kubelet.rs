@@ -33,7 +33,7 @@ const REPORT_RETRY: Span = Span::seconds(10);
 
 impl World {
     pub(super) fn new_pod_runtime(&mut self, pod: &Pod, number: u64) -> PodRuntime {
-        let profile = self.config.fault_profile();
+        let profile = &self.config.fault_profile;
         let rng = &mut self.rng.node;
         let slow = rng.percent(profile.slow_start.get());
         let start = rng.around(profile.start);
@@ -108,7 +108,7 @@ impl World {
                 _ if is_finished(pod) => now,
                 Some(planned) => planned,
                 None => self.overrides.stopping.exit_time(until).unwrap_or_else(|| {
-                    now.after(self.rng.node.around(self.config.fault_profile().stop))
+                    now.after(self.rng.node.around(self.config.fault_profile.stop))
                 }),
             };
             let stop = first.min(until).max(now);

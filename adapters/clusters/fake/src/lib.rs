@@ -9,7 +9,6 @@ mod capacity;
 mod claims;
 mod cluster;
 mod collectors;
-mod compat;
 mod containers;
 mod faults;
 mod history;
@@ -38,7 +37,6 @@ pub use api::Api;
 pub use audit::{Entry, Kind, Verb};
 pub use capacity::NodeState;
 pub use cluster::FakeCluster;
-pub use compat::*;
 pub use containers::Exit;
 pub use evenkeel_store::{
     Answer, ClaimList, DeleteOptions, Event, ListOptions, ListRefused, Patch, PodList, Resize,

@@ -21,7 +21,7 @@ impl World {
     /// Adds a node of the configured size. If a lost node had this name, the pods that are still
     /// bound to it resume.
     pub fn add_node(&mut self, name: &str) {
-        let profile = self.config.fault_profile();
+        let profile = &self.config.fault_profile;
         let node_state = NodeState {
             cpu: clamp_to_u64(profile.node_cpu.milli()),
             memory: clamp_to_u64(profile.node_memory.whole()),
@@ -175,7 +175,7 @@ impl World {
     pub(super) fn wake_scheduler(&mut self) {
         if self.config.scheduler && !self.scheduler_busy && !self.queue.is_empty() {
             self.scheduler_busy = true;
-            self.set_timer(self.config.fault_profile().schedule, Timer::Schedule);
+            self.set_timer(self.config.fault_profile.schedule, Timer::Schedule);
         }
     }
 

@@ -7,14 +7,20 @@ use super::{
     injection::RequestError,
     world::World,
 };
-use evenkeel_api::{answer, answer::Write, claim::Claim, decode, labels, pod::Pod, stored};
+use evenkeel_api::{
+    answer::{self, Write},
+    claim::Claim,
+    decode, labels,
+    pod::Pod,
+    stored,
+};
 use evenkeel_core::{
     Name, Revision, Span,
     input::Failure,
     observed::{Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
-use evenkeel_port::{Lease, LeaseError, LeaseRequest, ListParams, Request};
-use evenkeel_store::{results, results::done};
+use evenkeel_port::{AvoidedNodes, Lease, LeaseError, LeaseRequest, ListParams, Request};
+use evenkeel_store::results::{self, done};
 use std::sync::Arc;
 
 /// The page size that clients use for lists.
@@ -28,6 +34,18 @@ impl World {
         match self.send_write(fleet, request) {
             Outcome::Exists(None) => self.resolve_conflict(fleet, request),
             outcome => outcome,
+        }
+    }
+
+    /// Completes a request as [`Cluster::prepare`](evenkeel_port::Cluster::prepare) does.
+    #[must_use]
+    pub fn prepare(&self, request: Request, avoid: &AvoidedNodes) -> Request {
+        match &request {
+            Request::Resize { name, .. } => match self.pod(name) {
+                Some(pod) => request.with_resources_of(pod),
+                None => request,
+            },
+            _ => request.with_excluded_nodes(&avoid.nodes),
         }
     }
 
@@ -82,6 +100,20 @@ impl World {
                 let sent = self.send(&client_name, target, |api| api.patch(name, &patch));
                 (Write::Patch, sent.map(pod_done))
             }
+            Request::Annotate {
+                name,
+                uid,
+                annotations,
+            } => {
+                let patch = Patch {
+                    uid: Some(uid.clone()),
+                    annotations: annotations.clone(),
+                    ..Patch::default()
+                };
+                let target = (Kind::Pods, Verb::Patch, &**name);
+                let sent = self.send(&client_name, target, |api| api.patch(name, &patch));
+                (Write::Patch, sent.map(pod_done))
+            }
             Request::Resize {
                 name,
                 uid,
@@ -119,6 +151,7 @@ impl World {
                     .and_then(|_| self.send(&client_name, target, |api| api.delete_claim(name)));
                 (Write::Delete, sent.map(claim_done))
             }
+            _ => return Request::unsupported(),
         };
         match result {
             Ok(done) => done,
@@ -256,7 +289,7 @@ impl World {
 
     /// Generates a request's latency: the time before and the time after it takes effect.
     pub fn latency(&mut self) -> (Span, Span) {
-        let total = self.rng.api.around(self.config.fault_profile().api_latency);
+        let total = self.rng.api.around(self.config.fault_profile.api_latency);
         let before = Span(self.rng.api.between(0, total.0));
         (before, Span(total.0 - before.0))
     }

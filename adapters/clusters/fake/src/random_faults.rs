@@ -32,14 +32,14 @@ impl World {
     /// Replaces the simulation settings from now on. The seed and the number of nodes do not
     /// change.
     pub fn set_fault_profile(&mut self, profile: FaultProfile) {
-        *self.config.fault_profile_mut() = profile;
+        self.config.fault_profile = profile;
         self.restart_random_faults();
     }
 
     /// Returns the current simulation settings.
     #[must_use]
     pub fn fault_profile(&self) -> &FaultProfile {
-        self.config.fault_profile()
+        &self.config.fault_profile
     }
 
     pub(super) fn restart_random_faults(&mut self) {
@@ -50,7 +50,7 @@ impl World {
     }
 
     fn rate(&self, fault: RandomFault) -> Rate {
-        let profile = self.config.fault_profile();
+        let profile = &self.config.fault_profile;
         match fault {
             RandomFault::Crash => profile.crash_rate,
             RandomFault::NodeLoss => profile.node_loss,
@@ -135,7 +135,7 @@ impl World {
         let node: Option<Name> = self.nodes.keys().nth(index).cloned();
         if let Some(node) = node {
             self.lose_node(&node);
-            self.set_timer(self.config.fault_profile().node_return, Timer::NodeReturn);
+            self.set_timer(self.config.fault_profile.node_return, Timer::NodeReturn);
         }
     }
 

@@ -52,32 +52,18 @@ pub struct WorldConfig {
     /// Number of entries kept in the audit log; 0 disables it. Default 10,000.
     pub audit: usize,
     /// Cluster size, timing and random fault rates.
-    #[deprecated = "use `fault_profile()` or `with_fault_profile()`"]
-    pub weather: FaultProfile,
+    pub fault_profile: FaultProfile,
 }
 
-#[allow(deprecated, reason = "the field keeps its old name")]
 impl WorldConfig {
     /// Returns this config with the given cluster size, timing and random fault rates.
     #[must_use]
     pub fn with_fault_profile(mut self, profile: FaultProfile) -> Self {
-        self.weather = profile;
+        self.fault_profile = profile;
         self
-    }
-
-    /// Returns the cluster size, timing and random fault rates.
-    #[must_use]
-    pub fn fault_profile(&self) -> &FaultProfile {
-        &self.weather
-    }
-
-    /// Returns a mutable reference to the [fault profile](Self::fault_profile).
-    pub fn fault_profile_mut(&mut self) -> &mut FaultProfile {
-        &mut self.weather
     }
 }
 
-#[allow(deprecated, reason = "the field keeps its old name")]
 impl Default for WorldConfig {
     fn default() -> Self {
         Self {
@@ -89,7 +75,7 @@ impl Default for WorldConfig {
             checks_capacity: true,
             history: 10_000,
             audit: 10_000,
-            weather: FaultProfile::default(),
+            fault_profile: FaultProfile::default(),
         }
     }
 }
@@ -166,7 +152,7 @@ impl World {
     pub fn new(config: WorldConfig) -> Self {
         let mut world = Self {
             now: Time(0),
-            rng: RandomStreams::new(config.fault_profile().seed),
+            rng: RandomStreams::new(config.fault_profile.seed),
             timers: TimerQueue::default(),
             store: Store::new(config.history),
             views: ViewCache::default(),
@@ -190,7 +176,7 @@ impl World {
             fault_generation: 0,
             config,
         };
-        for _ in 0..world.config.fault_profile().nodes {
+        for _ in 0..world.config.fault_profile.nodes {
             world.add_next_node();
         }
         world.restart_random_faults();

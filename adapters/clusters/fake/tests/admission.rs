@@ -4,7 +4,8 @@ use super::kit::*;
 use evenkeel_api::answer::Refused;
 use evenkeel_core::{
     Revision,
-    input::{Failure, Outcome, Refusal, WatchEnd},
+    input::Failure,
+    observed::{Denial, Outcome, Refusal, WatchEnd},
 };
 use evenkeel_fake::{Kind, Quota, Verb, World};
 use evenkeel_port::{LeaseError, LeaseRequest, ListParams};
@@ -28,9 +29,9 @@ fn a_quota_counts_the_pods_that_have_not_finished() {
     create(&mut world, "b");
     let message = r#"pods "c" is forbidden: exceeded quota: few, requested: pods=1, used: pods=2, limited: pods=2"#;
     let quota = Outcome::Refused(Refusal::Quota(message.into()));
-    assert_eq!(world.execute(FLEET, &create_request("c")), quota);
+    assert_eq!(world.submit(FLEET, &create_request("c")), quota);
     // The quota is checked before the name conflict.
-    let again = world.execute(FLEET, &create_request("a"));
+    let again = world.submit(FLEET, &create_request("a"));
     assert!(matches!(again, Outcome::Refused(Refusal::Quota(_))));
     advance_ms(&mut world, 10_000);
     world.kill_container("a", 0, None).expect("ended");
@@ -89,19 +90,19 @@ fn permissions_are_denied_and_granted_per_verb() {
     }
     world.deny(Kind::Leases, Verb::Get);
     let message = r#"pods is forbidden: User "demo" cannot create resource "pods" in API group "" in the namespace "default""#;
-    let create = world.execute(FLEET, &create_request("b"));
+    let create = world.submit(FLEET, &create_request("b"));
     assert_eq!(
         create,
-        Outcome::Refused(Refusal::NotPermitted(message.into()))
+        Outcome::Refused(Refusal::NotPermitted(Denial::Permission, message.into()))
     );
-    let delete = world.execute(FLEET, &delete_request("a"));
+    let delete = world.submit(FLEET, &delete_request("a"));
     let message = r#"pods "a" is forbidden: User "demo" cannot delete resource "pods" in API group "" in the namespace "default""#;
     assert_eq!(delete, Outcome::Refused(Refusal::Forbidden(message.into())));
-    let listing = world.listing(FLEET, ListParams::default());
+    let listing = world.list_pods(FLEET, ListParams::default());
     assert_eq!(listing, Err(Failure::Forbidden));
     let from = Revision::new(1).expect("not 0");
-    let refused = WatchEnd::Failed(Failure::Forbidden);
-    assert_eq!(world.watch_open(FLEET, from), Err(refused));
+    let refused = WatchEnd::Failed(Failure::Forbidden.into());
+    assert_eq!(world.open_pod_watch(FLEET, from), Err(refused));
     let lease = world.lease(FLEET, &LeaseRequest::Get);
     assert_eq!(lease, Err(LeaseError::Failed(Failure::Forbidden)));
     let codes: Vec<u16> = world
@@ -114,6 +115,6 @@ fn permissions_are_denied_and_granted_per_verb() {
     // Other clients keep their permissions.
     world.delete_as_other_client("a").expect("deleted");
     world.permit(Kind::Pods, Verb::Create);
-    let created = world.execute(FLEET, &create_request("b"));
+    let created = world.submit(FLEET, &create_request("b"));
     assert!(matches!(created, Outcome::Done { .. }), "{created:?}");
 }

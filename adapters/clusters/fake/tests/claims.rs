@@ -2,7 +2,10 @@
 
 use super::kit::*;
 use evenkeel_api::claim::Claim;
-use evenkeel_core::input::{Failure, Outcome, Refusal};
+use evenkeel_core::{
+    input::Failure,
+    observed::{Denial, Outcome, Refusal},
+};
 use evenkeel_fake::{Event, Kind, Quota, Verb, World};
 use evenkeel_port::{ListParams, Request};
 use std::sync::Arc;
@@ -52,7 +55,7 @@ fn pod_is_unschedulable_until_its_claim_exists() {
     create_claim(&mut world, "c");
     advance_ms(&mut world, 10_000);
     assert_eq!(phase(&world, "a"), "Running");
-    let listing = world.listing(FLEET, ALL).expect("a list");
+    let listing = world.list_pods(FLEET, ALL).expect("a list");
     assert_eq!(listing.pods[0].claims, ["c".into()]);
 }
 
@@ -129,13 +132,13 @@ fn claim_permissions_can_be_denied() {
     let mut world = world();
     world.deny(Kind::Claims, Verb::List);
     world.deny(Kind::Claims, Verb::Create);
-    assert_eq!(world.listing(FLEET, ALL), Err(Failure::Forbidden));
-    assert!(world.listing(FLEET, ListParams::default()).is_ok());
+    assert_eq!(world.list_pods(FLEET, ALL), Err(Failure::Forbidden));
+    assert!(world.list_pods(FLEET, ListParams::default()).is_ok());
     let message = r#"persistentvolumeclaims is forbidden: User "demo" cannot create resource "persistentvolumeclaims" in API group "" in the namespace "default""#;
-    let refused = Outcome::Refused(Refusal::NotPermitted(message.into()));
-    assert_eq!(world.execute(FLEET, &request("c", FLEET)), refused);
+    let refused = Outcome::Refused(Refusal::NotPermitted(Denial::Permission, message.into()));
+    assert_eq!(world.submit(FLEET, &request("c", FLEET)), refused);
     world.permit(Kind::Claims, Verb::List);
-    assert!(world.listing(FLEET, ALL).is_ok());
+    assert!(world.list_pods(FLEET, ALL).is_ok());
 }
 
 #[test]
@@ -149,7 +152,7 @@ fn claims_are_bounded_by_the_quota() {
     create_claim(&mut world, "a");
     let message = r#"persistentvolumeclaims "b" is forbidden: exceeded quota: few, requested: persistentvolumeclaims=1, used: persistentvolumeclaims=1, limited: persistentvolumeclaims=1"#;
     let refused = Outcome::Refused(Refusal::Quota(message.into()));
-    assert_eq!(world.execute(FLEET, &request("b", FLEET)), refused);
+    assert_eq!(world.submit(FLEET, &request("b", FLEET)), refused);
     world.set_quota(None);
     create_claim(&mut world, "b");
 }

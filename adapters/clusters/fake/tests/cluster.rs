@@ -3,10 +3,11 @@
 use super::kit::{FLEET, create_request, lease, world_in};
 use evenkeel_core::{
     Revision, Span,
-    input::{ContainerView, Failure, Outcome, Phase, PodView, WatchEnd, WatchEvent},
+    input::{ContainerView, Failure, Phase},
+    observed::{Outcome, PodView, WatchEnd, WatchEvent},
 };
 use evenkeel_fake::{FakeCluster, Fault, FaultProfile, Kind, Rate, Verb};
-use evenkeel_port::{Cluster, LeaseError, LeaseRequest, ListParams, Request};
+use evenkeel_port::{Cluster, Inspect as _, LeaseError, LeaseRequest, ListParams, Request};
 use futures::StreamExt as _;
 use std::{collections::BTreeMap, time::Duration};
 use tokio::{
@@ -20,7 +21,7 @@ fn cluster(profile: FaultProfile) -> FakeCluster {
 
 async fn latest_revision(cluster: &FakeCluster) -> Revision {
     cluster
-        .list(ListParams::default())
+        .list(ListParams::default(), Duration::MAX)
         .await
         .expect("a list")
         .revision
@@ -46,7 +47,7 @@ async fn watch_shows_pod_creation_start_and_deletion() {
     let from = latest_revision(&cluster).await;
     let mut watch = cluster.watch(from).await.expect("a watch");
     let begin = Instant::now();
-    let Outcome::Done { revision, uid } = cluster.execute(create_request("a")).await else {
+    let Outcome::Done { revision, uid } = cluster.submit(create_request("a")).await else {
         panic!("the pod was not created")
     };
     assert!(
@@ -68,7 +69,7 @@ async fn watch_shows_pod_creation_start_and_deletion() {
         uid: Some(running.uid.clone()),
         revision: Some(running.revision),
     };
-    let Outcome::Done { revision, .. } = cluster.execute(delete.clone()).await else {
+    let Outcome::Done { revision, .. } = cluster.submit(delete.clone()).await else {
         panic!("not deleted")
     };
     let terminating = next_matching(&mut watch, |view| view.deleting.is_some()).await;
@@ -81,7 +82,7 @@ async fn watch_shows_pod_creation_start_and_deletion() {
     while cluster.world(|world| world.pod("a").is_some()) {
         next_matching(&mut watch, |_| true).await;
     }
-    assert_eq!(cluster.execute(delete).await, Outcome::Absent);
+    assert_eq!(cluster.submit(delete).await, Outcome::Absent);
     let calls = BTreeMap::from([("create", 1), ("delete", 2), ("list", 1), ("watch", 1)]);
     assert_eq!(cluster.calls(), calls);
 }
@@ -95,7 +96,7 @@ async fn virtual_hours_pass_quickly_without_busy_looping() {
         ..FaultProfile::default()
     });
     for index in 0..100 {
-        cluster.execute(create_request(&format!("a{index}"))).await;
+        cluster.submit(create_request(&format!("a{index}"))).await;
     }
     let mut from = latest_revision(&cluster).await;
     let begin = Instant::now();
@@ -108,8 +109,8 @@ async fn virtual_hours_pass_quickly_without_busy_looping() {
             match event {
                 WatchEvent::Seen(view) | WatchEvent::Left(view) => from = view.revision,
                 WatchEvent::Bookmark(revision) => from = revision,
-                WatchEvent::Undecodable(name) => panic!("{name}"),
                 WatchEvent::Ended(end) => assert_eq!(end, WatchEnd::Closed),
+                other => panic!("{other:?}"),
             }
         }
     }
@@ -123,9 +124,12 @@ async fn virtual_hours_pass_quickly_without_busy_looping() {
 #[tokio::test(start_paused = true)]
 async fn world_advances_without_watches() {
     let cluster = cluster(FaultProfile::default());
-    cluster.execute(create_request("a")).await;
+    cluster.submit(create_request("a")).await;
     sleep(Duration::from_secs(3600)).await;
-    let listing = cluster.list(ListParams::default()).await.expect("a list");
+    let listing = cluster
+        .list(ListParams::default(), Duration::MAX)
+        .await
+        .expect("a list");
     assert_eq!(listing.pods[0].phase, Phase::Running);
     let age = listing.pods[0].age_ms;
     assert!((3_600_000..=3_601_000).contains(&age), "{age}");
@@ -187,13 +191,13 @@ async fn fleets_share_a_cluster_and_see_their_own() {
     let demo = cluster(FaultProfile::default());
     let other = demo.for_fleet("other");
     let pods = async |seen: &FakeCluster| {
-        let listing = seen.list(ListParams::default()).await;
+        let listing = seen.list(ListParams::default(), Duration::MAX).await;
         listing.expect("a list").pods.len()
     };
-    demo.execute(create_request("a")).await;
+    demo.submit(create_request("a")).await;
     assert_eq!(pods(&demo).await, 1);
     assert_eq!(pods(&other).await, 0);
-    let Outcome::Exists(Some(view)) = other.execute(create_request("a")).await else {
+    let Outcome::Exists(Some(view)) = other.submit(create_request("a")).await else {
         panic!("the name is taken")
     };
     assert_eq!(
@@ -219,10 +223,10 @@ async fn requests_fail_as_scripted() {
     });
     let from = Revision::new(1).expect("one");
     let refused = cluster.watch(from).await.err();
-    assert_eq!(refused, Some(WatchEnd::Failed(Failure::Server(503))));
+    assert_eq!(refused, Some(WatchEnd::Failed(Failure::Server(503).into())));
     assert_eq!(
-        cluster.list(ListParams::default()).await,
-        Err(Failure::Unreachable)
+        cluster.list(ListParams::default(), Duration::MAX).await,
+        Err(Failure::Unreachable.into())
     );
     let lost = cluster.lease(LeaseRequest::Get).await;
     assert_eq!(lost, Err(LeaseError::Failed(Failure::Unreachable)));
@@ -236,7 +240,7 @@ async fn without_a_paused_clock_time_is_real() {
     });
     let from = latest_revision(&cluster).await;
     let mut watch = cluster.watch(from).await.expect("a watch");
-    cluster.execute(create_request("a")).await;
+    cluster.submit(create_request("a")).await;
     let seen = next_matching(&mut watch, |view| view.phase == Phase::Running);
     timeout(Duration::from_secs(10), seen)
         .await

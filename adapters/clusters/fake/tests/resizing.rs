@@ -2,7 +2,10 @@
 
 use super::kit::*;
 use evenkeel_api::pod::Pod;
-use evenkeel_core::input::{MemoryView, Outcome, Refusal};
+use evenkeel_core::{
+    input::MemoryView,
+    observed::{Outcome, Refusal},
+};
 use evenkeel_fake::{FaultProfile, Kind, Quota, Resize, Verb, World, WorldConfig};
 use evenkeel_port::{ListParams, Request};
 
@@ -40,7 +43,7 @@ fn resize_to(bytes: u64) -> Resize {
 }
 
 fn memory(world: &mut World, name: &str) -> MemoryView {
-    let listing = world.listing(FLEET, ListParams::default());
+    let listing = world.list_pods(FLEET, ListParams::default());
     let pods = listing.expect("a list").pods;
     let pod = pods.iter().find(|pod| *pod.name == *name);
     pod.expect("listed")
@@ -122,19 +125,19 @@ fn quota_and_limit_range_bound_resizes_too() {
     };
     let message = r#"pods "a" is forbidden: exceeded quota: few, requested: requests.memory=2Gi, used: requests.memory=1Gi, limited: requests.memory=2Gi"#;
     let full = Outcome::Refused(Refusal::Quota(message.into()));
-    assert_eq!(world.execute(FLEET, &resize(3 * GI)), full);
-    let done = world.execute(FLEET, &resize(2 * GI));
+    assert_eq!(world.submit(FLEET, &resize(3 * GI)), full);
+    let done = world.submit(FLEET, &resize(2 * GI));
     assert!(matches!(done, Outcome::Done { .. }), "{done:?}");
     world.set_quota(None);
     world.set_max_memory(Some(2 * GI));
     let message =
         r#"pods "a" is forbidden: maximum memory usage per Container is 2Gi, but limit is 3Gi"#;
     let over = Outcome::Refused(Refusal::Forbidden(message.into()));
-    assert_eq!(world.execute(FLEET, &resize(3 * GI)), over);
+    assert_eq!(world.submit(FLEET, &resize(3 * GI)), over);
     world.deny(Kind::PodResize, Verb::Patch);
     let message = r#"pods "a" is forbidden: User "demo" cannot patch resource "pods/resize" in API group "" in the namespace "default""#;
     let forbidden = Outcome::Refused(Refusal::Forbidden(message.into()));
-    assert_eq!(world.execute(FLEET, &resize(2 * GI)), forbidden);
+    assert_eq!(world.submit(FLEET, &resize(2 * GI)), forbidden);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::kit::*;
 use evenkeel_api::pod::Pod;
-use evenkeel_core::{Time, input::WatchEvent};
+use evenkeel_core::{Time, observed::WatchEvent};
 use evenkeel_fake::{FaultProfile, Percent, Rate, World, WorldConfig};
 use evenkeel_port::ListParams;
 use std::sync::Arc;
@@ -28,13 +28,13 @@ fn run_controller(mut world: World, until: Time) -> (World, Vec<String>) {
     let (mut made, mut seen, mut open) = (0, Vec::new(), None);
     while world.now() < until {
         advance_ms(&mut world, 700);
-        let Ok(listing) = world.listing(FLEET, ListParams::default()) else {
+        let Ok(listing) = world.list_pods(FLEET, ListParams::default()) else {
             continue;
         };
         if open.is_none() {
-            open = world.watch_open(FLEET, listing.revision).ok();
+            open = world.open_pod_watch(FLEET, listing.revision).ok();
         }
-        while let Some(event) = open.and_then(|id| world.watch_poll(FLEET, id)) {
+        while let Some(event) = open.and_then(|id| world.next_watch_event(FLEET, id)) {
             if matches!(event, WatchEvent::Ended(_)) {
                 open = None;
             }
@@ -42,12 +42,12 @@ fn run_controller(mut world: World, until: Time) -> (World, Vec<String>) {
         }
         for _ in listing.pods.len()..40 {
             made += 1;
-            world.execute(FLEET, &create_request(&format!("a-{made}")));
+            world.submit(FLEET, &create_request(&format!("a-{made}")));
         }
         for name in listing.pods.iter().map(|pod| &pod.name) {
             let ended = |pod: &Arc<Pod>| ["Failed", "Succeeded"].contains(&&*pod.status.phase);
             if world.pod(name).is_some_and(ended) {
-                world.execute(FLEET, &delete_request(name));
+                world.submit(FLEET, &delete_request(name));
             }
         }
     }
@@ -95,7 +95,7 @@ fn clones_are_independent() {
 #[test]
 fn changing_weather_cancels_scheduled_faults() {
     let mut config = WorldConfig::default();
-    config.fault_profile_mut().crash_rate = Rate::per_minute(6);
+    config.fault_profile.crash_rate = Rate::per_minute(6);
     let mut world = World::new(config);
     create(&mut world, "a");
     world.set_fault_profile(FaultProfile::default());
@@ -110,7 +110,7 @@ fn memory_is_bounded() {
         audit: 50,
         ..WorldConfig::default()
     };
-    config.fault_profile_mut().pull_errors = Percent::new(0);
+    config.fault_profile.pull_errors = Percent::new(0);
     let mut world = World::new(config);
     for index in 0..300 {
         create(&mut world, &format!("a{index}"));

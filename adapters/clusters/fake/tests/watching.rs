@@ -191,7 +191,7 @@ fn paged_list_expires_when_history_is_lost() {
     }
     let mut pages = evenkeel_fake::Pages::new(FLEET, ListParams::default());
     assert_eq!(pages.next(&mut world), Ok(false));
-    assert_eq!(pages.clone().listing(), Err(Failure::Undecodable));
+    assert_eq!(pages.clone().finish(), Err(Failure::Undecodable));
     create(&mut world, "b");
     world.forget_history();
     assert_eq!(pages.next(&mut world), Err(Failure::Expired));

@@ -2,7 +2,6 @@
 //! retry and wait. `evenkeel::kube` has an example.
 
 mod client_manager;
-mod compat;
 mod config;
 mod create;
 mod dry_run;
@@ -17,6 +16,7 @@ mod owner_repair;
 mod permissions;
 mod plugin;
 mod pod_events;
+mod prepare;
 mod proxy;
 mod service_accounts;
 #[doc(hidden)]
@@ -25,7 +25,6 @@ mod transport;
 mod version;
 mod watch;
 
-pub use compat::*;
 pub use config::{ConnectError, KubeOptions};
 pub use dry_run::Verdict;
 #[doc(no_inline)]
@@ -42,8 +41,7 @@ use self::{
 };
 use async_trait::async_trait;
 use evenkeel_api::{
-    answer,
-    answer::Write,
+    answer::{self, Write},
     claim::Claim,
     decode,
     items::Items,
@@ -53,17 +51,16 @@ use evenkeel_api::{
     pod::OwnerReference,
     quantity::binary,
     stored,
-    view::resized,
     waits::{Known, PendingReason},
 };
 use evenkeel_core::{
     Name, Revision, Uid,
-    input::{self, Failure},
+    input::Failure,
     observed::{Error, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
 use evenkeel_port::{
-    Cluster, Lease, LeaseError, LeaseRequest, ListParams, LogError, LogParams, LogText, Request,
-    lease_file::LeaseFile, util::lock,
+    AvoidedNodes, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, ListParams,
+    LogError, LogParams, LogText, Ownership, Request, lease_file::LeaseFile, util::lock,
 };
 use futures::stream::BoxStream;
 use http::Method;
@@ -126,8 +123,7 @@ pub struct KubeCluster {
     lists_claims: AtomicBool,
 }
 
-// Part of the released API. The Karpenter detector only caches a response, so a panic cannot leave
-// it inconsistent.
+// The Karpenter detector only caches a response, so a panic cannot leave it inconsistent.
 impl std::panic::RefUnwindSafe for KubeCluster {}
 
 impl KubeCluster {
@@ -436,11 +432,7 @@ impl Cluster for KubeCluster {
         &self.fleet
     }
 
-    async fn list_pods(
-        &self,
-        options: ListParams,
-        page_timeout: Duration,
-    ) -> Result<Listing, Error> {
+    async fn list(&self, options: ListParams, page_timeout: Duration) -> Result<Listing, Error> {
         let fleet = &*self.fleet;
         let (mut pods, mut claims, mut undecodable) = (Vec::new(), Vec::new(), Vec::new());
         let selector = labels::selector(fleet, options.all);
@@ -476,7 +468,7 @@ impl Cluster for KubeCluster {
         Ok(listing)
     }
 
-    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
         let path = format!(
             "{}?watch=1&allowWatchBookmarks=true&resourceVersion={from}&labelSelector={}&timeoutSeconds={}",
             self.pods_path,
@@ -496,10 +488,6 @@ impl Cluster for KubeCluster {
         ))
     }
 
-    async fn ready(&self) {
-        self.transport.ready().await;
-    }
-
     async fn submit(&self, request: Request) -> Outcome {
         match request {
             Request::Create { name, manifest } => self.create_pod(&name, &manifest).await,
@@ -515,6 +503,15 @@ impl Cluster for KubeCluster {
             Request::MarkFinished { name, uid } => {
                 let metadata =
                     json!({"uid": uid.to_string(), "labels": {labels::FINISHED: "true"}});
+                let patch = json!({"metadata": metadata});
+                self.patch(&self.pod_path(&name), &patch).await
+            }
+            Request::Annotate {
+                name,
+                uid,
+                annotations,
+            } => {
+                let metadata = json!({"uid": uid.to_string(), "annotations": annotations});
                 let patch = json!({"metadata": metadata});
                 self.patch(&self.pod_path(&name), &patch).await
             }
@@ -536,43 +533,38 @@ impl Cluster for KubeCluster {
             }
             Request::CreateClaim { name, manifest } => self.create_claim(name, &manifest).await,
             Request::DeleteClaim { name } => self.delete_claim(&self.claim_path(&name)).await,
+            _ => Request::unsupported(),
         }
     }
 
-    async fn resize_of(&self, pod: &str, limit: u64) -> Option<(Name, u64)> {
-        let (body, _) = self.transport.read("get", &self.pod_path(pod)).await.ok()?;
-        resized(&serde_json::from_slice(&body).ok()?, limit)
+    async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
+        match &self.lease_file {
+            Some(file) => file.execute(request).await,
+            None => self.lease.execute(&self.transport, request).await,
+        }
     }
 
-    async fn annotate(
-        &self,
-        pod: &str,
-        uid: &Uid,
-        annotations: &[(&'static str, Option<&'static str>)],
-    ) -> input::Outcome {
-        let annotations: BTreeMap<_, _> = annotations.iter().copied().collect();
-        let patch = json!({"metadata": {"uid": uid.to_string(), "annotations": annotations}});
-        self.patch(&self.pod_path(pod), &patch).await.into()
+    fn info(&self) -> ClusterInfo {
+        ClusterInfo::new(format!("namespace {} of {}", self.namespace, self.server))
     }
 
-    async fn has_karpenter(&self) -> bool {
-        self.karpenter.is_installed(&self.transport).await
+    async fn prepare(&self, request: Request, avoid: &AvoidedNodes) -> Request {
+        self.prepare_with(request, avoid, &self.karpenter).await
     }
 
-    fn zone_of(&self, node: &str) -> Option<String> {
-        lock(&self.pod_cache).zone_of(node).map(str::to_owned)
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
     }
 
-    fn place(&self) -> Option<String> {
-        Some(format!("namespace {} of {}", self.namespace, self.server))
+    fn ownership(&self) -> Option<&dyn Ownership> {
+        Some(self)
     }
+}
 
+#[async_trait]
+impl Inspect for KubeCluster {
     fn waits_for(&self, pod: &str) -> Option<PendingReason> {
         lock(&self.pod_cache).of(pod).cloned()
-    }
-
-    async fn told_of(&self, pod: &str) -> Result<Option<PendingReason>, Failure> {
-        self.read_pod_events(pod, None).await
     }
 
     async fn reason_from_events(
@@ -580,13 +572,24 @@ impl Cluster for KubeCluster {
         pod: &str,
         uid: &Uid,
     ) -> Result<Option<PendingReason>, Failure> {
-        self.read_pod_events(pod, Some(uid)).await
+        self.read_pod_events(pod, uid).await
+    }
+
+    fn zone_of(&self, node: &str) -> Option<String> {
+        lock(&self.pod_cache).zone_of(node).map(str::to_owned)
     }
 
     async fn log(&self, pod: &str, options: LogParams) -> Result<LogText, LogError> {
         self.read_log(pod, options).await
     }
 
+    fn calls(&self) -> BTreeMap<&'static str, u64> {
+        self.transport.calls()
+    }
+}
+
+#[async_trait]
+impl Ownership for KubeCluster {
     fn take_ownerless(&self) -> bool {
         lock(&self.pod_cache).take_ownerless()
     }
@@ -598,19 +601,6 @@ impl Cluster for KubeCluster {
     async fn owner_now(&self, owner: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {
         owner::refetch(&self.transport, &self.namespace, owner).await
     }
-
-    async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
-        match &self.lease_file {
-            Some(file) => file.execute(request).await,
-            None => self.lease.execute(&self.transport, request).await,
-        }
-    }
-
-    fn calls(&self) -> BTreeMap<&'static str, u64> {
-        self.transport.calls()
-    }
-
-    evenkeel_port::derive_frozen_methods!();
 }
 
 /// Timeout for a read that precedes a write. It is short so that the write cannot start when the

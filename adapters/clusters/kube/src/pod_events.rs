@@ -31,15 +31,12 @@ impl KubeCluster {
     pub(super) async fn read_pod_events(
         &self,
         pod: &str,
-        uid: Option<&Uid>,
+        uid: &Uid,
     ) -> Result<Option<PendingReason>, Failure> {
         if !self.reads_pod_events {
             return Ok(None);
         }
-        let mut field_selector = format!("regarding.kind=Pod,regarding.name={pod}");
-        if let Some(uid) = uid {
-            field_selector += &format!(",regarding.uid={uid}");
-        }
+        let field_selector = format!("regarding.kind=Pod,regarding.name={pod},regarding.uid={uid}");
         let path = format!(
             "/apis/events.k8s.io/v1/namespaces/{}/events?fieldSelector={}&limit={MAX_EVENTS}",
             encode(&self.namespace),

@@ -4,10 +4,14 @@
 use evenkeel_api::pod::OwnerReference;
 use evenkeel_core::{
     Revision,
-    input::{Failure, Outcome, Refusal, WatchEnd, WatchEvent},
+    input::Failure,
+    observed::{Outcome, Refusal, WatchEnd, WatchEvent},
 };
 use evenkeel_kube::{KubeCluster, KubeOptions};
-use evenkeel_port::{Cluster, LeaseError, LeaseRequest, ListParams, Request};
+use evenkeel_port::{
+    AvoidedNodes, Cluster, Inspect as _, LeaseError, LeaseRequest, ListParams, Ownership as _,
+    Request,
+};
 use futures::StreamExt;
 use std::{
     io::{Read, Write},
@@ -107,7 +111,7 @@ fn absent() -> String {
 
 async fn create(cluster: &KubeCluster) -> Outcome {
     let (name, manifest) = ("p".into(), r#"{"metadata":{"name":"p"}}"#.to_owned());
-    cluster.execute(Request::Create { name, manifest }).await
+    cluster.submit(Request::Create { name, manifest }).await
 }
 
 /// Returns the outcome of one create, and the number of requests that it took.
@@ -125,7 +129,7 @@ fn revision(n: u64) -> Revision {
 
 #[tokio::test]
 async fn broken_connection_makes_outcome_unclear() {
-    let unclear = Outcome::Unclear(Failure::Unreachable);
+    let unclear = Outcome::Unclear(Failure::Unreachable.into());
     assert_eq!(outcome_of("").await, (unclear.clone(), 1));
     let half = "HTTP/1.1 201 Created\r\nContent-Length: 900\r\n\r\n{\"kind\":\"Pod\"";
     assert_eq!(outcome_of(half).await, (unclear.clone(), 1));
@@ -138,7 +142,7 @@ async fn broken_connection_makes_outcome_unclear() {
 async fn refused_connection_is_not_sent_and_not_counted() {
     let (cluster, _) = server(&[]).await;
     // The listener is closed shortly, when its thread exits.
-    let not_sent = Outcome::Refused(Refusal::NotSent(Failure::Unreachable));
+    let not_sent = Outcome::Refused(Refusal::NotSent(Failure::Unreachable.into()));
     let mut outcome = create(&cluster).await;
     for _ in 0..100 {
         if outcome == not_sent {
@@ -166,7 +170,7 @@ async fn server_errors_are_not_retried() {
         let (outcome, requests) = outcome_of(&error).await;
         assert_eq!(
             (outcome, requests),
-            (Outcome::Unclear(Failure::Server(code)), 1)
+            (Outcome::Unclear(Failure::Server(code).into()), 1)
         );
     }
     let throttled = http_response(
@@ -192,8 +196,8 @@ async fn server_timeout_honors_retry_after() {
     assert_eq!(outcome_of(&timeout).await, (refused, 1));
     let (cluster, _) = server(&[&timeout]).await;
     let began = Instant::now();
-    let listed = cluster.list(ListParams::default()).await;
-    assert_eq!(listed, Err(Failure::Server(500)));
+    let listed = cluster.list(ListParams::default(), Duration::MAX).await;
+    assert_eq!(listed, Err(Failure::Server(500).into()));
     assert!(began.elapsed() >= Duration::from_secs(1));
 }
 
@@ -203,7 +207,7 @@ async fn oversized_response_is_rejected() {
     let long = http_response("200 OK", "", &huge_body);
     assert_eq!(
         outcome_of(&long).await.0,
-        Outcome::Unclear(Failure::Undecodable)
+        Outcome::Unclear(Failure::Undecodable.into())
     );
     let (cluster, _) = server(&[&long]).await;
     let message = cluster.probe().await.expect_err("too long").to_string();
@@ -219,22 +223,22 @@ async fn non_api_server_response_is_not_a_success() {
     );
     assert_eq!(
         outcome_of(&page).await.0,
-        Outcome::Unclear(Failure::Undecodable)
+        Outcome::Unclear(Failure::Undecodable.into())
     );
     let elsewhere = http_response("302 Found", "Location: http://127.0.0.1:1/\r\n", "");
     assert_eq!(
         outcome_of(&elsewhere).await.0,
-        Outcome::Unclear(Failure::Server(302))
+        Outcome::Unclear(Failure::Server(302).into())
     );
     let denied = http_response("403 Forbidden", "", "<html>403 Forbidden</html>");
     assert_eq!(
         outcome_of(&denied).await,
-        (Outcome::Unclear(Failure::Server(403)), 1)
+        (Outcome::Unclear(Failure::Server(403).into()), 1)
     );
     let (cluster, _) = server(&[&page]).await;
     assert_eq!(
-        cluster.list(ListParams::default()).await,
-        Err(Failure::Undecodable)
+        cluster.list(ListParams::default(), Duration::MAX).await,
+        Err(Failure::Undecodable.into())
     );
 }
 
@@ -248,7 +252,7 @@ async fn a_taken_name_that_cannot_be_read_is_unclear() {
     let (cluster, _) = server(&[&exists, &http_response("500 Trouble", "", "")]).await;
     assert_eq!(
         create(&cluster).await,
-        Outcome::Unclear(Failure::Server(500))
+        Outcome::Unclear(Failure::Server(500).into())
     );
     let (cluster, _) = server(&[&exists, &absent()]).await;
     assert_eq!(create(&cluster).await, Outcome::Exists(None));
@@ -266,11 +270,14 @@ async fn list_with_mixed_revisions_is_expired() {
     };
     let (cluster, _) = server(&[&page(8631, "more"), &page(8643, "")]).await;
     assert_eq!(
-        cluster.list(ListParams::default()).await,
-        Err(Failure::Expired)
+        cluster.list(ListParams::default(), Duration::MAX).await,
+        Err(Failure::Expired.into())
     );
     let (cluster, _) = server(&[&page(8631, "more"), &page(8631, "")]).await;
-    let listing = cluster.list(ListParams::default()).await.expect("a list");
+    let listing = cluster
+        .list(ListParams::default(), Duration::MAX)
+        .await
+        .expect("a list");
     let ages: Vec<_> = listing.pods.iter().map(|pod| pod.age_ms / 1000).collect();
     assert_eq!((listing.revision, ages), (revision(8631), vec![2, 2]));
     // The continue token has expired. The fresh token in the response belongs to a different
@@ -282,8 +289,8 @@ async fn list_with_mixed_revisions_is_expired() {
     );
     let (cluster, _) = server(&[&page(8631, "more"), &expired]).await;
     assert_eq!(
-        cluster.list(ListParams::default()).await,
-        Err(Failure::Expired)
+        cluster.list(ListParams::default(), Duration::MAX).await,
+        Err(Failure::Expired.into())
     );
 }
 
@@ -316,13 +323,13 @@ async fn timeout_applies_per_page() {
             stream.write_all(page.as_bytes()).await.expect("written");
         }
     });
-    let listing = cluster.list_within(ListParams::default(), delay * 9).await;
+    let listing = cluster.list(ListParams::default(), delay * 9).await;
     assert_eq!(listing.expect("no page took too long").pods.len(), 10);
 
     let (port, _) = slow_server(&[&last], Duration::from_secs(3600));
     let (cluster, within) = (connect(port).await, Duration::from_millis(100));
-    let listing = cluster.list_within(ListParams::default(), within).await;
-    assert_eq!(listing, Err(Failure::TimedOut));
+    let listing = cluster.list(ListParams::default(), within).await;
+    assert_eq!(listing, Err(Failure::TimedOut.into()));
 }
 
 /// Returns a kubeconfig user with an exec plugin whose credentials expire after up to `lifetime`
@@ -482,7 +489,10 @@ async fn undecodable_pod_does_not_affect_others() {
         r#"{{"metadata":{{"resourceVersion":"9"}},"items":[{{"metadata":{{"name":"odd"}},"spec":7}},{POD}]}}"#
     );
     let (cluster, _) = server(&[&http_response("200 OK", "", &body)]).await;
-    let listing = cluster.list(ListParams::default()).await.expect("a list");
+    let listing = cluster
+        .list(ListParams::default(), Duration::MAX)
+        .await
+        .expect("a list");
     assert_eq!(listing.undecodable, ["odd".into()]);
     assert_eq!(listing.pods.len(), 1);
 }
@@ -501,7 +511,10 @@ async fn huge_pod_does_not_break_list() {
     );
     let body = format!(r#"{{"metadata":{{"resourceVersion":"9"}},"items":[{giant},{POD}]}}"#);
     let (cluster, _) = server(&[&http_response("200 OK", "", &body)]).await;
-    let listing = cluster.list(ListParams::default()).await.expect("a list");
+    let listing = cluster
+        .list(ListParams::default(), Duration::MAX)
+        .await
+        .expect("a list");
     // A pod that cannot be decoded is reported by name, and never hides the other pod.
     let names = listing.pods.iter().map(|pod| &pod.name);
     let all: Vec<_> = names.chain(&listing.undecodable).collect();
@@ -558,7 +571,7 @@ async fn rejected_watch_reports_reason() {
         Some(WatchEnd::Expired)
     );
     let (cluster, _) = server(&[&http_response("429 Too Many Requests", "", "later")]).await;
-    let end = WatchEnd::Failed(Failure::Throttled);
+    let end = WatchEnd::Failed(Failure::Throttled.into());
     assert_eq!(cluster.watch(revision(1)).await.err(), Some(end));
 }
 
@@ -598,7 +611,7 @@ async fn bursts_reuse_connections_which_close_when_idle() {
     let cluster = connect(port).await;
     for _ in 0..3 {
         let deletes = (0..CONCURRENCY).map(|_| {
-            cluster.execute(Request::Delete {
+            cluster.submit(Request::Delete {
                 name: "p".into(),
                 uid: None,
                 revision: None,
@@ -639,5 +652,25 @@ async fn owner_is_gone_only_on_api_server_not_found() {
         Err(Failure::Undecodable),
     ] {
         assert_eq!(cluster.owner_now(&owner("first")).await, expected);
+    }
+}
+
+/// GROW-7: Karpenter adds no node for a pod whose required affinity names a node.
+#[tokio::test]
+async fn avoided_nodes_are_only_deprioritized_for_additional_pods_with_karpenter() {
+    let (name, manifest) = ("p".into(), r#"{"spec":{}}"#.to_owned());
+    let (request, nodes) = (Request::Create { name, manifest }, vec!["bad".into()]);
+    let required = request.clone().with_excluded_nodes(&nodes);
+    let preferred = request.clone().with_deprioritized_nodes(&nodes);
+    assert_ne!(required, preferred);
+    let installed = http_response("200 OK", "", "{}");
+    for (discovery, is_replacement, expected) in [
+        (&installed, false, &preferred),
+        (&installed, true, &required),
+        (&absent(), false, &required),
+    ] {
+        let (cluster, _) = server(&[discovery]).await;
+        let avoid = AvoidedNodes::new(nodes.clone(), is_replacement);
+        assert_eq!(&cluster.prepare(request.clone(), &avoid).await, expected);
     }
 }

@@ -4,7 +4,6 @@
 // The facade explains that Unix is required.
 #![cfg(unix)]
 
-mod compat;
 mod dir_lock;
 mod fake_view;
 mod log_reader;
@@ -36,12 +35,14 @@ use async_trait::async_trait;
 use evenkeel_api::waits::PendingReason;
 use evenkeel_core::{
     Revision,
-    input::{self, Failure},
+    input::Failure,
     observed::{Error, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
 use evenkeel_port::{
-    Cluster, Lease, LeaseError, LeaseRequest, ListParams, LogError, LogParams, LogText, Request,
+    Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, ListParams, LogError,
+    LogParams, LogText, Request,
     template::{FieldPath, PodTemplate, modify_manifest},
+    util::inspect,
 };
 use evenkeel_store::{SharedStore, StoreClient};
 use futures::stream::BoxStream;
@@ -62,7 +63,7 @@ pub struct ProcessCluster {
     node: Arc<Node>,
 }
 
-// Part of the released API. The proxy's state is behind a mutex, but its trait object hides that.
+// The proxy's state is behind a mutex, but its trait object hides that.
 impl std::panic::UnwindSafe for ProcessCluster {}
 impl std::panic::RefUnwindSafe for ProcessCluster {}
 
@@ -102,10 +103,7 @@ impl ProcessCluster {
     ///
     /// # Errors
     /// Fails if the state directory cannot be read.
-    pub async fn inspect(
-        state: &Path,
-        fleet: &str,
-    ) -> Result<(input::Listing, Option<Lease>), Failure> {
+    pub async fn inspect(state: &Path, fleet: &str) -> Result<(Listing, Option<Lease>), Failure> {
         let store = Arc::new(SharedStore::default());
         let stored = state_dir::scan_pods(state).map_err(|_| Failure::Unreachable)?;
         let stored = stored.into_iter().flatten();
@@ -117,8 +115,9 @@ impl ProcessCluster {
             let _ = pods::restore(&store, &pod);
         }
         let listing = StoreClient::new(&store, fleet)
-            .list(ListParams::default())
-            .await?;
+            .list(ListParams::default(), Duration::MAX)
+            .await
+            .map_err(|error| error.failure)?;
         Ok((listing, state_dir::read_lease(state, fleet)))
     }
 
@@ -183,22 +182,13 @@ impl Cluster for ProcessCluster {
         self.client.fleet()
     }
 
-    fn runs_processes(&self) -> bool {
-        true
-    }
-
-    fn place(&self) -> Option<String> {
-        let state = self.node.state_dir.path().display();
-        Some(format!("this machine, with its state in {state}"))
-    }
-
-    async fn list_pods(&self, options: ListParams, timeout: Duration) -> Result<Listing, Error> {
+    async fn list(&self, options: ListParams, timeout: Duration) -> Result<Listing, Error> {
         let _ = self.node.ensure_locked();
-        self.api().list_pods(options, timeout).await
+        self.api().list(options, timeout).await
     }
 
-    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
-        self.api().watch_pods(from).await
+    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+        self.api().watch(from).await
     }
 
     async fn submit(&self, mut request: Request) -> Outcome {
@@ -266,8 +256,22 @@ impl Cluster for ProcessCluster {
         Ok(lease)
     }
 
-    fn kept_by(&self) -> Option<String> {
-        self.lease_blocker()
+    fn info(&self) -> ClusterInfo {
+        let state = self.node.state_dir.path().display();
+        let mut info = ClusterInfo::new(format!("this machine, with its state in {state}"));
+        info.runs_processes = true;
+        info
+    }
+
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl Inspect for ProcessCluster {
+    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
+        self.api().inspect()?.waits_for(pod)
     }
 
     fn lease_blocker(&self) -> Option<String> {
@@ -283,21 +287,15 @@ impl Cluster for ProcessCluster {
         }
     }
 
-    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
-        self.api().waits_for(pod)
+    async fn log(&self, pod: &str, options: LogParams) -> Result<LogText, LogError> {
+        log_stream::open(&self.node, pod, options)
     }
 
     async fn log_tail(&self, pod: &str) -> Option<String> {
         self.node.state_dir.logs.tail(pod)
     }
 
-    async fn log(&self, pod: &str, options: LogParams) -> Result<LogText, LogError> {
-        log_stream::open(&self.node, pod, options)
-    }
-
     fn calls(&self) -> BTreeMap<&'static str, u64> {
-        self.api().calls()
+        inspect(self.api()).calls()
     }
-
-    evenkeel_port::derive_frozen_methods!();
 }

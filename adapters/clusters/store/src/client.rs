@@ -10,20 +10,20 @@ use super::{
 };
 use async_trait::async_trait;
 use evenkeel_api::{
-    answer,
-    answer::Write,
+    answer::{self, Write},
     decode, labels,
     pod::Pod,
     view::{ViewError, pod_view},
-    waits,
-    waits::PendingReason,
+    waits::{self, PendingReason},
 };
 use evenkeel_core::{
     Name, Revision, Time,
     input::Failure,
     observed::{Error, Listing, Outcome, PodView, WatchEnd, WatchEvent},
 };
-use evenkeel_port::{Cluster, Lease, LeaseError, LeaseRequest, ListParams, Request, util::lock};
+use evenkeel_port::{
+    Cluster, Inspect, Lease, LeaseError, LeaseRequest, ListParams, Request, util::lock,
+};
 use futures::stream::{self, BoxStream, StreamExt as _};
 use jiff::Timestamp;
 use std::{collections::BTreeMap, pin::pin, sync::Arc, time::Duration};
@@ -128,9 +128,7 @@ impl StoreClient {
         }) {
             Outcome::Exists(None) => self.request(Verb::Get, |server| {
                 let existing = server.store.claims.get(name);
-                existing.map_or(Outcome::Exists(None), |claim| {
-                    claim.taken(&self.fleet).into()
-                })
+                existing.map_or(Outcome::Exists(None), |claim| claim.taken(&self.fleet))
             }),
             outcome => outcome,
         }
@@ -165,7 +163,7 @@ impl Cluster for StoreClient {
         &self.fleet
     }
 
-    async fn list_pods(&self, options: ListParams, _: Duration) -> Result<Listing, Error> {
+    async fn list(&self, options: ListParams, _: Duration) -> Result<Listing, Error> {
         let mut listing = self.list_selected(options.all)?;
         if options.claims {
             self.add_claims(&mut listing)?;
@@ -173,7 +171,7 @@ impl Cluster for StoreClient {
         Ok(listing)
     }
 
-    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
         let selector = Selector::parse(&labels::selector(&self.fleet, false));
         let selector = selector.map_err(|refused| decode::gone(&refused))?;
         let id = self.request(Verb::Watch, |server| {
@@ -213,6 +211,18 @@ impl Cluster for StoreClient {
                     Ok(done(&pods::patch(server, &name, &patch)?.metadata))
                 })
             }
+            Request::Annotate {
+                name,
+                uid,
+                annotations,
+            } => self.write(Verb::Patch, Write::Patch, |server| {
+                let patch = Patch {
+                    uid: Some(uid),
+                    annotations,
+                    ..Patch::default()
+                };
+                Ok(done(&pods::patch(server, &name, &patch)?.metadata))
+            }),
             Request::Resize {
                 name,
                 uid,
@@ -232,6 +242,7 @@ impl Cluster for StoreClient {
             }),
             Request::CreateClaim { name, manifest } => self.create_claim(&name, &manifest),
             Request::DeleteClaim { name } => self.delete_claim(&name),
+            _ => Request::unsupported(),
         }
     }
 
@@ -262,6 +273,12 @@ impl Cluster for StoreClient {
         result.map_err(|refused| results::lease_error(&request, &refused))
     }
 
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
+    }
+}
+
+impl Inspect for StoreClient {
     fn waits_for(&self, pod: &str) -> Option<PendingReason> {
         waits::of_status(lock(&self.shared.store).pods.get(pod)?)
     }
@@ -269,8 +286,6 @@ impl Cluster for StoreClient {
     fn calls(&self) -> BTreeMap<&'static str, u64> {
         lock(&self.shared.store).calls(&self.fleet)
     }
-
-    evenkeel_port::derive_frozen_methods!();
 }
 
 /// The state of a watch stream. Dropping it closes the watch.

@@ -39,7 +39,7 @@ pub(super) async fn inspect(
     };
     let request_timeout = startup.request_timeout();
     let lease = timeout(request_timeout, cluster.lease(LeaseRequest::Get));
-    let (listing, lease) = tokio::join!(cluster.list_within(request, request_timeout), lease);
+    let (listing, lease) = tokio::join!(cluster.list(request, request_timeout), lease);
     let lease = match lease {
         Ok(Ok(lease)) => Ok(lease),
         Ok(Err(LeaseError::Absent | LeaseError::Conflict)) => Ok(None),
@@ -48,7 +48,7 @@ pub(super) async fn inspect(
     };
     Ok(CurrentState {
         location,
-        listing: listing.map_err(|reason| list_error(&reason))?,
+        listing: listing.map_err(|reason| list_error(&reason.failure))?,
         lease,
     })
 }

@@ -10,13 +10,13 @@ pub mod process;
 
 use super::{Definition, Error, Options};
 use evenkeel_api::pod::OwnerReference;
-use evenkeel_core::input::{Failure, Listing};
+use evenkeel_core::{input::Failure, observed::Listing};
 use evenkeel_fake::{FakeCluster, World, WorldConfig};
 use evenkeel_file::{ClusterKind, FleetFile};
 use evenkeel_http::TokenReviewer;
 use evenkeel_port::{Cluster, Lease, ListParams};
-use evenkeel_runtime::{self as shell, status_lines};
-use std::sync::Arc;
+use evenkeel_runtime::status_lines;
+use std::{sync::Arc, time::Duration};
 
 /// The cluster that a fleet runs on.
 pub struct Backend {
@@ -107,10 +107,10 @@ pub async fn inspect(
     let mut state = match file.cluster {
         ClusterKind::Fake => {
             let fake = FakeCluster::new(World::new(WorldConfig::default()), &file.fleet);
-            let listing = fake.list(ListParams::default()).await;
+            let listing = fake.list(ListParams::default(), Duration::MAX).await;
             CurrentState {
                 location: "a new fake cluster".to_owned(),
-                listing: listing.map_err(|reason| list_error(&reason))?,
+                listing: listing.map_err(|reason| list_error(&reason.failure))?,
                 lease: Ok(None),
             }
         }
@@ -122,11 +122,13 @@ pub async fn inspect(
         _ => return Err(missing_feature(&definition)),
     };
     if let Some(prefix) = &settings.keys.config.pod_name_prefix {
-        state.listing = shell::with_default_pod_names(state.listing, &file.fleet, prefix);
+        state.listing =
+            evenkeel_runtime::with_default_pod_names(state.listing, &file.fleet, prefix);
     }
     let mut file = file.clone();
     if let (Ok(Some(lease)), false) = (&state.lease, options.reset_targets) {
-        for (group, target) in shell::kept_targets(lease, |group| settings.target(group)) {
+        for (group, target) in evenkeel_runtime::kept_targets(lease, |group| settings.target(group))
+        {
             file.groups
                 .entry(group)
                 .and_modify(|group| group.desired_mut().target = target);

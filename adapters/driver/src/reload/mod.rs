@@ -456,7 +456,7 @@ mod tests {
         reloader.apply(fleet, Ok(Definition::from_text(&text)));
         tokio::time::sleep(Duration::from_secs(900)).await;
         let listing = cluster
-            .list(ListParams::default())
+            .list(ListParams::default(), Duration::MAX)
             .await
             .expect("list succeeds");
         let expected = hash(&text.replace("image: i", "image: j"));

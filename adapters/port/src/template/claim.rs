@@ -356,7 +356,7 @@ mod tests {
             pod["metadata"]["uid"] = "u".into();
             pod["metadata"]["resourceVersion"] = "1".into();
             let pod = serde_json::from_value(pod).expect("a pod");
-            let view = evenkeel_api::view::view(&pod, "demo", jiff::Timestamp::UNIX_EPOCH);
+            let view = evenkeel_api::view::pod_view(&pod, "demo", jiff::Timestamp::UNIX_EPOCH);
             view.expect("a view").claims
         };
         let name = "demo-claim-1-1";

@@ -21,6 +21,7 @@ fn unique_fallback_id() -> String {
     id.clone()
 }
 
+/// Returns the name of this machine.
 pub fn hostname() -> String {
     read_trimmed("/proc/sys/kernel/hostname").unwrap_or_else(|| "localhost".to_owned())
 }

@@ -7,7 +7,9 @@ pub struct Stat {
     /// `false` for a zombie, which has exited but has not been reaped by its parent. A process whose
     /// main thread has exited is alive as long as it has other threads.
     pub is_alive: bool,
+    /// The id of the parent process.
     pub parent: u32,
+    /// The id of the process group.
     pub group: u32,
     /// The process's start time. Together with the PID, it identifies the process uniquely within
     /// one boot.
@@ -15,6 +17,7 @@ pub struct Stat {
 }
 
 impl Stat {
+    /// Reads the entry of the process `pid`.
     pub fn of(pid: u32) -> io::Result<Self> {
         let stat = read_lossy(&format!("/proc/{pid}/stat"))?;
         Self::parse(&stat).ok_or_else(|| io::ErrorKind::InvalidData.into())

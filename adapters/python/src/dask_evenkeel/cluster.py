@@ -24,8 +24,8 @@ from dask_evenkeel.dashboard import Dashboard
 from dask_evenkeel.directory import ClusterDirectory
 from dask_evenkeel.fleet import AsyncFleet
 from dask_evenkeel.isolation import LOOPBACK, isolate
-from dask_evenkeel.lifecycle import AWAITED, EXIT_TIMEOUT, FAILURES, MAX_TERMINATED, NAME
-from dask_evenkeel.pending import PENDING_CHECK_INTERVAL, PendingWorkers, WorkersFailed
+from dask_evenkeel.lifecycle import AWAITED, FAILURES, NAME
+from dask_evenkeel.pending import PendingWorkers, WorkersFailed
 from dask_evenkeel.pool import Pool
 from dask_evenkeel.scaling import Scaling, memory_per_worker, validate_count
 from dask_evenkeel.scheduler import EvenkeelScheduler
@@ -35,18 +35,11 @@ __all__ = [
     "AWAITED",
     "CONFIG",
     "FAILURES",
-    "GONE",
     "GROUP",
-    "LOOK",
     "NAME",
-    "TO_END",
-    "UNHEARD",
     "EvenkeelCluster",
     "WorkersFailed",
 ]
-
-# Released names of constants that have since been renamed.
-GONE, LOOK, TO_END, UNHEARD = MAX_TERMINATED, PENDING_CHECK_INTERVAL, EXIT_TIMEOUT, REQUEST_ERRORS
 
 Self = TypeVar("Self", bound="EvenkeelCluster")
 

@@ -49,9 +49,6 @@ class GroupStatus(_OptionalGroupStatus):
     desired: int
     current: int
     ready: int
-    target: int
-    counting: int
-    serving: int
     by_class: dict[str, int]
     failures: int
     outdated: int

@@ -17,7 +17,10 @@ use evenkeel_core::{
     input::{DesiredChange, DesiredGroup},
     types::ID_PART_MAX,
 };
-use evenkeel_port::{template::Template, util::lock};
+use evenkeel_port::{
+    template::Template,
+    util::{lock, wall_clock},
+};
 
 /// The template, target and config of a group, for [`Handle::set_group`].
 #[derive(Clone, Debug)]
@@ -126,7 +129,7 @@ impl Handle {
         self.derive_fallbacks(&mut desired, &group, &template)?;
         desired
             .origins
-            .record_set(&group, self.cluster.wall_clock());
+            .record_set(&group, wall_clock(&*self.cluster));
         Ok(self.submit_group(&mut desired, group, template, desired_group)?)
     }
 
@@ -153,7 +156,7 @@ impl Handle {
         let fallbacks = fallbacks.iter().map(|(_, template)| template);
         desired.rolls.begin(
             group.clone(),
-            self.cluster.wall_clock(),
+            wall_clock(&*self.cluster),
             fallbacks.chain([&primary]),
         );
         Ok(self.resubmit_group(&mut desired, group)?)
@@ -166,7 +169,9 @@ impl Handle {
     pub fn update(&self, change: DesiredChange) -> Result<(), Closed> {
         let mut desired = lock(&self.desired);
         for (group, _) in change.whole.iter().flatten().chain(&change.groups) {
-            desired.origins.record_set(group, self.cluster.wall_clock());
+            desired
+                .origins
+                .record_set(group, wall_clock(&*self.cluster));
         }
         self.change(&mut desired, change)
     }
@@ -236,7 +241,7 @@ impl Handle {
         if has_target {
             desired
                 .origins
-                .record_set(&group, self.cluster.wall_clock());
+                .record_set(&group, wall_clock(&*self.cluster));
         }
         Ok(())
     }
@@ -291,7 +296,7 @@ impl Handle {
             desired_group.target = target;
             desired
                 .origins
-                .record_set(&group, self.cluster.wall_clock());
+                .record_set(&group, wall_clock(&*self.cluster));
             change.groups.insert(group, desired_group);
         }
         Ok(self.change(&mut desired, change)?)
@@ -340,7 +345,7 @@ impl Handle {
     /// container if it sets one, and whether its executors are processes.
     #[doc(hidden)]
     pub fn group_context(&self) -> (evenkeel_core::Config, Option<String>, bool) {
-        let processes = self.cluster.runs_processes();
+        let processes = self.cluster.info().runs_processes;
         let desired = lock(&self.desired);
         let config = desired.requests.config.clone();
         (config, desired.main_container.clone(), processes)

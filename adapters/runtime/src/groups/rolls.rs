@@ -8,7 +8,8 @@
 use evenkeel_core::{
     Group,
     config::GroupConfig,
-    input::{DesiredChange, DesiredGroup, Listing},
+    input::{DesiredChange, DesiredGroup},
+    observed::Listing,
 };
 use evenkeel_port::{Lease, template::Template};
 use jiff::{SignedDuration, Timestamp};

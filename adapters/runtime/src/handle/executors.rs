@@ -2,7 +2,7 @@
 
 use super::Handle;
 use evenkeel_core::ExecutorId;
-use evenkeel_port::{LogError, LogParams, LogText};
+use evenkeel_port::{LogError, LogParams, LogText, util::inspect};
 
 /// # Inspect an executor
 impl Handle {
@@ -21,14 +21,14 @@ impl Handle {
     /// Fails if there is no output yet or the cluster rejects the request.
     pub async fn log(&self, executor: ExecutorId, options: LogParams) -> Result<LogText, LogError> {
         let pod = executor.pod_name(&self.fleet);
-        self.cluster.log(&pod, options).await
+        inspect(&*self.cluster).log(&pod, options).await
     }
 
     /// Returns the last lines of an executor's output if they are available without an API request,
     /// as they are for local processes.
     pub async fn log_tail(&self, executor: ExecutorId) -> Option<String> {
         let pod = executor.pod_name(&self.fleet);
-        self.cluster.log_tail(&pod).await
+        inspect(&*self.cluster).log_tail(&pod).await
     }
 
     /// Returns the executor's number: an integer below 2^31, also set as `EVENKEEL_EXECUTOR_NUMBER`

@@ -138,9 +138,6 @@ impl Meter {
                 ("evenkeel_executors_desired", current.target),
                 ("evenkeel_executors_current", current.counting),
                 ("evenkeel_executors_ready", current.serving),
-                ("evenkeel_executors_wanted", current.target),
-                ("evenkeel_executors_counting", current.counting),
-                ("evenkeel_executors_serving", current.serving),
                 ("evenkeel_failures", current.failures),
             ] {
                 gauge!(name, self.labels(&[group])).set(float(value));
@@ -209,9 +206,6 @@ evenkeel_executors_desired Each group's target
 evenkeel_executors_current Executors that count towards the target
 evenkeel_executors_ready Executors that count towards the target and are registered with the engine (engine: none: running); \
     during rollouts and for Fleet resources, their pods must be Ready too
-evenkeel_executors_wanted Older name of evenkeel_executors_desired
-evenkeel_executors_counting Older name of evenkeel_executors_current
-evenkeel_executors_serving Older name of evenkeel_executors_ready
 evenkeel_failures Failures within failure_window
 evenkeel_executors Existing executors, by class
 evenkeel_unmet Executors below or above a group's target, by reason

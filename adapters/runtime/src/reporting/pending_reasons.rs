@@ -20,7 +20,10 @@ use evenkeel_core::{
     output::{Action, Cause, Notice},
     plan::{Class, GroupStatus, Unmet},
 };
-use evenkeel_port::{Cluster, util::lock};
+use evenkeel_port::{
+    Cluster,
+    util::{inspect, lock},
+};
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -304,7 +307,7 @@ impl PendingReasons {
 
     /// Returns why `executor` is not running, from its pod's status or else from its Events.
     pub fn reason_for(&self, executor: ExecutorId) -> Option<PendingReason> {
-        let from_status = self.cluster.waits_for(&executor.pod_name(&self.fleet));
+        let from_status = inspect(&*self.cluster).waits_for(&executor.pod_name(&self.fleet));
         from_status.or_else(|| {
             let state = lock(&self.state);
             // A reason from Events is stale once the executor has started.
@@ -432,7 +435,7 @@ pub(crate) async fn monitor_pending(
         let status = status.borrow().clone();
         let diagnostics = monitor.new_diagnostics(pending_reasons.reasons(&status, &snapshot));
         let emit = |diagnostic: Diagnostic| {
-            tracing::warn!(target: "evenkeel::shell::reporting::pending_reasons", "{diagnostic}");
+            tracing::warn!(target: "evenkeel::runtime::reporting::pending_reasons", "{diagnostic}");
             let _ = events.send(Event::Trouble(diagnostic.into()));
         };
         diagnostics.into_iter().for_each(emit);
@@ -503,8 +506,11 @@ impl Monitor {
     ) -> Option<Diagnostic> {
         let now = Instant::now();
         let pod = |executor: &ExecutorId| executor.pod_name(&pending_reasons.fleet);
-        let has_no_status_reason =
-            |executor: &ExecutorId| pending_reasons.cluster.waits_for(&pod(executor)).is_none();
+        let has_no_status_reason = |executor: &ExecutorId| {
+            inspect(&*pending_reasons.cluster)
+                .waits_for(&pod(executor))
+                .is_none()
+        };
         let silent = pending(snapshot).map(|(executor, _)| executor);
         let silent: BTreeSet<_> = silent.filter(has_no_status_reason).collect();
         self.silent.retain(|executor, _| silent.contains(executor));
@@ -542,9 +548,7 @@ impl Monitor {
         };
         let reason = match timeout(
             EVENTS_TIMEOUT,
-            pending_reasons
-                .cluster
-                .reason_from_events(&pod(&executor), &uid),
+            inspect(&*pending_reasons.cluster).reason_from_events(&pod(&executor), &uid),
         )
         .await
         {

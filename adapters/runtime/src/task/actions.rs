@@ -1,10 +1,7 @@
 //! Executes the controller's actions: builds each request, sends it before its deadline, and
 //! reports exactly one result.
 
-use super::{
-    Task, TaskResult, clock::Clock, message::Message, node_avoidance::Avoidance,
-    write_permit::WritePermit,
-};
+use super::{Task, TaskResult, clock::Clock, message::Message, write_permit::WritePermit};
 #[cfg(feature = "tokens")]
 use crate::token::TOKEN_ENV_VAR;
 use crate::{diagnostic::Diagnostic, groups::request::extras_for, handle::Event};
@@ -15,11 +12,9 @@ use evenkeel_core::{
     observed::{Input, Outcome, Refusal},
     output::Action,
 };
+use evenkeel_port::AvoidedNodes;
 use evenkeel_port::{
-    Cluster, PRIVATE_TMPDIR_ENV_VAR, Request,
-    observer::{Observer, Step},
-    template::Extras,
-    util::lock,
+    Cluster, Observer, PRIVATE_TMPDIR_ENV_VAR, Request, Step, template::Extras, util::lock,
 };
 use tokio::{
     sync::mpsc,
@@ -44,7 +39,7 @@ pub(crate) struct PendingAction {
     permit: WritePermit,
     deadline: Instant,
     /// The nodes that the pod avoids, if the action creates one.
-    avoidance: Avoidance,
+    avoidance: AvoidedNodes,
 }
 
 impl PendingAction {
@@ -61,13 +56,13 @@ impl PendingAction {
 impl Task {
     pub(crate) fn execute(&mut self, id: ActionId, not_after: Time, action: Action) {
         // Use the same log target as the action's result.
-        tracing::debug!(target: "evenkeel::shell::task", id = id.0, ?action, "action started");
+        tracing::debug!(target: "evenkeel::runtime::task", id = id.0, ?action, "action started");
         self.pending_reasons.on_action_started(id, &action);
         if matches!(action, Action::Delete { .. }) {
             self.diagnostics.on_delete(id);
         }
         let (mut extras, mut attempt) = (self.extras(&action), Attempt::Final);
-        let mut avoidance = Avoidance::default();
+        let mut avoidance = AvoidedNodes::default();
         if let (
             Ok(extras),
             Action::Create {
@@ -175,7 +170,7 @@ impl Task {
             return Ok(extras);
         };
         // A pool's processes serve different users, which must not share temporary files (POOL).
-        if self.cluster.runs_processes() && self.controller.config().group(group).pool {
+        if self.controller.config().group(group).pool && self.cluster.info().runs_processes {
             extras
                 .variables
                 .push((PRIVATE_TMPDIR_ENV_VAR, "true".to_owned()));
@@ -224,9 +219,7 @@ async fn send_before_deadline(
 ) -> Outcome {
     let may_send = |now| now <= pending.not_after && pending.permit.is_valid();
     if may_send(clock.now()) {
-        cluster.ready().await;
-        request = pending.avoidance.apply(cluster, request).await;
-        adjust_resize(cluster, &mut request).await;
+        request = cluster.prepare(request, &pending.avoidance).await;
     }
     let now = clock.now();
     if !may_send(now) {
@@ -236,20 +229,4 @@ async fn send_before_deadline(
         observer.observe(Step::Sending(now, pending.id));
     }
     cluster.submit(request).await
-}
-
-/// Bases a resize on the pod's actual container and memory request (SIZE). These can differ from
-/// the group's template, which may have changed since the pod was created.
-async fn adjust_resize(cluster: &dyn Cluster, request: &mut Request) {
-    if let Request::Resize {
-        name,
-        container,
-        request,
-        limit,
-        ..
-    } = request
-        && let Some(actual) = cluster.resize_of(name, *limit).await
-    {
-        (*container, *request) = actual;
-    }
 }

@@ -6,10 +6,11 @@ use super::message::{Message, query};
 use crate::groups::{desired::DesiredState, request::RequestMaker};
 use evenkeel_core::{
     ExecutorId, Name, Snapshot, Uid,
-    input::{Failure, Outcome, Refusal},
+    input::Failure,
+    observed::{Outcome, Refusal},
 };
 use evenkeel_port::{
-    Cluster,
+    Cluster, Request,
     template::{PodTemplate, autoscaler_annotations},
     util::lock,
 };
@@ -108,13 +109,17 @@ pub(crate) async fn sync_annotations(
             .take(MAX_PATCHES_PER_SYNC);
         let requests = lock(&desired).requests.clone();
         let patches = stream::iter(outdated).map(|(id, uid, busy)| {
-            let pod = id.pod_name(&fleet);
+            let annotations = annotations_for(id, busy, &snapshot, &requests).into_iter();
+            let annotations = annotations.map(|(key, value)| (key.into(), value.map(Into::into)));
+            let request = Request::Annotate {
+                name: id.pod_name(&fleet),
+                uid,
+                annotations: annotations.collect(),
+            };
             let cluster = &cluster;
-            let annotations = annotations_for(id, busy, &snapshot, &requests);
             async move {
-                let outcome =
-                    timeout(PATCH_TIMEOUT, cluster.annotate(&pod, &uid, &annotations)).await;
-                let unclear = Outcome::Unclear(Failure::TimedOut);
+                let outcome = timeout(PATCH_TIMEOUT, cluster.submit(request)).await;
+                let unclear = Outcome::Unclear(Failure::TimedOut.into());
                 (id, busy, outcome.unwrap_or(unclear))
             }
         });
@@ -126,7 +131,7 @@ pub(crate) async fn sync_annotations(
                 Outcome::Refused(Refusal::Throttled { .. }) | Outcome::Unclear(_) => break,
                 // The next sync retries, unless the pod is gone.
                 other => {
-                    tracing::debug!(target: "evenkeel::shell::task::eviction_protection", %id, ?other, "cannot update the pod's autoscaler annotations")
+                    tracing::debug!(target: "evenkeel::runtime::task::eviction_protection", %id, ?other, "cannot update the pod's autoscaler annotations")
                 }
             }
         }

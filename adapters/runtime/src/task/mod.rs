@@ -42,10 +42,9 @@ use evenkeel_core::{
     output::{Action, Cause, LeaseOperation, Notice},
 };
 use evenkeel_port::{
-    Cluster, ListParams,
-    observer::{Observer, Step},
+    Cluster, ListParams, Observer, Step,
     template::{Template, spreads_over_zones},
-    util::lock,
+    util::{inspect, lock, wall_clock},
 };
 use futures::StreamExt;
 use std::{collections::BTreeMap, io, sync::Arc, time::Duration};
@@ -159,7 +158,7 @@ impl Task {
                 }
                 self.flush_record();
                 self.meter.record_status(&self.status.get());
-                self.meter.record_requests(self.cluster.calls());
+                self.meter.record_requests(inspect(&*self.cluster).calls());
                 self.pending_reasons
                     .update_queued(self.controller.snapshot());
             }
@@ -176,7 +175,7 @@ impl Task {
             if input.is_some_and(|input| self.handle_input(input)) {
                 self.flush_record();
                 self.finish_pool_cleanups().await;
-                self.meter.record_requests(self.cluster.calls());
+                self.meter.record_requests(inspect(&*self.cluster).calls());
                 self.meter.reset_gauges();
                 return Ok(());
             }
@@ -246,7 +245,10 @@ impl Task {
         let mut has_restored_targets = false;
         match (&lease, &result) {
             (Lease::On(keeper), LeaseResult::HeldByOther) => {
-                if let Some(holder) = keeper.waits_for().or_else(|| self.cluster.lease_blocker()) {
+                if let Some(holder) = keeper
+                    .waits_for()
+                    .or_else(|| inspect(&*self.cluster).lease_blocker())
+                {
                     let diagnostic = self.diagnostics.on_lease_held_by(holder);
                     self.emit_diagnostics(diagnostic);
                 }
@@ -261,7 +263,9 @@ impl Task {
         }
         let input = match &lease {
             // Only a live process can hold a lock, so no renewal has to show that.
-            _ if result == LeaseResult::HeldByOther && self.cluster.lease_blocker().is_some() => {
+            _ if result == LeaseResult::HeldByOther
+                && inspect(&*self.cluster).lease_blocker().is_some() =>
+            {
                 Input::Lease(result)
             }
             Lease::On(keeper) => keeper.to_input(result),
@@ -385,19 +389,19 @@ impl Task {
                 return true;
             }
         }
-        if let Some(errors) = self.cluster.job_errors() {
+        if let Some(errors) = inspect(&*self.cluster).job_errors() {
             let diagnostics = self.diagnostics.on_job_errors(errors);
             self.emit_diagnostics(diagnostics);
         }
         let diagnostic = self.diagnostics.on_input(&input);
         self.emit_diagnostics(diagnostic);
         if let Input::Answered { action, outcome } = &input {
-            tracing::debug!(target: "evenkeel::shell::task", id = action.0, ?outcome, "action completed");
+            tracing::debug!(target: "evenkeel::runtime::task", id = action.0, ?outcome, "action completed");
             self.pending_reasons.on_action_completed(*action, outcome);
             let diagnostic = self.diagnostics.on_action_completed(*action, outcome);
             self.emit_diagnostics(diagnostic);
             if self.emit_actions {
-                let (id, outcome) = (*action, outcome.clone().into());
+                let (id, outcome) = (*action, outcome.clone());
                 self.emit(Event::Answer { id, outcome });
             }
         }
@@ -510,10 +514,10 @@ impl Task {
         match &event {
             Event::Notice(notice) => {
                 self.meter.notice(notice);
-                tracing::info!(target: "evenkeel::shell::task", ?notice, "notice emitted");
+                tracing::info!(target: "evenkeel::runtime::task", ?notice, "notice emitted");
             }
             Event::Trouble(diagnostic) => {
-                tracing::warn!(target: "evenkeel::shell::task", "{diagnostic}")
+                tracing::warn!(target: "evenkeel::runtime::task", "{diagnostic}")
             }
             Event::Action { .. } | Event::Answer { .. } => {}
         }
@@ -540,7 +544,7 @@ impl Task {
                 }
             }
             Output::Lease(wish) => {
-                tracing::debug!(target: "evenkeel::shell::task", ?wish, "lease operation started");
+                tracing::debug!(target: "evenkeel::runtime::task", ?wish, "lease operation started");
                 self.start_lease_operation(wish);
             }
             Output::Notice(notice) => {
@@ -596,7 +600,7 @@ impl Task {
             && let Some(hash) = requests.templates.newest(group)
             && let Some(Template::Same(template)) = requests.templates.get(hash)
             && spreads_over_zones(template)
-            && let Some(zone) = self.cluster.zone_of(node)
+            && let Some(zone) = inspect(&*self.cluster).zone_of(node)
             && self.zones.insert(node.clone(), zone.clone()) != Some(zone.clone())
         {
             let report = Report::Cluster(*executor, ClusterMetric::Zone(ZoneId::of(&zone)));
@@ -613,7 +617,7 @@ impl Task {
         let (cluster, inputs) = (self.cluster.clone(), self.inputs.clone());
         let time_limit = self.request_timeout();
         let task = self.tasks.spawn(async move {
-            let outcome = cluster.list_pods(options, time_limit).await;
+            let outcome = cluster.list(options, time_limit).await;
             let listed = Input::Listed {
                 request,
                 started,
@@ -687,7 +691,7 @@ async fn forward_watch(
     time_limit: Duration,
     inputs: &mpsc::UnboundedSender<Message>,
 ) -> WatchEnd {
-    let opened = timeout(time_limit, cluster.watch_pods(from)).await;
+    let opened = timeout(time_limit, cluster.watch(from)).await;
     let mut events = match opened.unwrap_or(Err(WatchEnd::Failed(Failure::TimedOut.into()))) {
         Ok(events) => events,
         Err(end) => return end,
@@ -714,13 +718,13 @@ async fn run_lease_operation(
     keeper: &mut LeaseKeeper,
     operation: LeaseOperation,
 ) -> LeaseResult {
-    let mut step = keeper.begin(clock.now(), cluster.wall_clock(), operation);
+    let mut step = keeper.begin(clock.now(), wall_clock(cluster), operation);
     loop {
         match step {
             LeaseStep::Say(result) => return result,
             LeaseStep::Ask(request) => {
                 let response = cluster.lease(request).await;
-                step = keeper.answered(clock.now(), cluster.wall_clock(), response);
+                step = keeper.answered(clock.now(), wall_clock(cluster), response);
             }
         }
     }

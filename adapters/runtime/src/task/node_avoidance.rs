@@ -1,21 +1,14 @@
-//! Chooses the node affinity that keeps a new pod off avoided nodes (GROW-7).
-//!
-//! A required affinity is reliable, but Karpenter adds no node for a pod whose required affinity
-//! names a node, by field or by hostname label. Where Karpenter is installed, pods therefore get a
-//! preferred affinity.
-//!
-//! The exception is the replacement of an executor that ended on an avoided node. It fits on that
-//! node, so Karpenter would not add a node for it anyway, and with a mere preference it would
-//! return there whenever the other nodes are full.
+//! Tracks which new executors replace one that failed on an avoided node (GROW-7). A cluster may
+//! choose a stricter node affinity for them.
 
 use evenkeel_core::{
     ExecutorId, Group, Name, Snapshot,
     output::{Cause, Notice},
 };
-use evenkeel_port::{Cluster, Request, template::with_deprioritized_nodes};
+use evenkeel_port::AvoidedNodes;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Tracks which new executors replace one that failed on an avoided node.
+/// The failures on avoided nodes, and their replacements.
 #[derive(Default)]
 pub(crate) struct Replacements {
     /// The number of such failures in each group that have no replacement yet.
@@ -51,7 +44,7 @@ impl Replacements {
         executor: ExecutorId,
         group: &Group,
         nodes: Vec<Name>,
-    ) -> Avoidance {
+    ) -> AvoidedNodes {
         if nodes.is_empty() {
             *self = Self::default();
         } else if let Some(count @ 1..) = self.unreplaced.get_mut(group)
@@ -59,32 +52,6 @@ impl Replacements {
         {
             *count -= 1;
         }
-        Avoidance {
-            nodes,
-            is_replacement: self.executors.contains(&executor),
-        }
-    }
-}
-
-/// The nodes that one new pod avoids.
-#[derive(Clone, Default)]
-pub(super) struct Avoidance {
-    nodes: Vec<Name>,
-    is_replacement: bool,
-}
-
-impl Avoidance {
-    /// Adds the node affinity to the pod that `request` creates.
-    pub(super) async fn apply(&self, cluster: &dyn Cluster, mut request: Request) -> Request {
-        if self.nodes.is_empty() {
-            return request;
-        }
-        if self.is_replacement || !cluster.has_karpenter().await {
-            return request.with_excluded_nodes(&self.nodes);
-        }
-        if let Request::Create { manifest, .. } = &mut request {
-            *manifest = with_deprioritized_nodes(std::mem::take(manifest), &self.nodes);
-        }
-        request
+        AvoidedNodes::new(nodes, self.executors.contains(&executor))
     }
 }

@@ -17,7 +17,7 @@ use evenkeel_core::{
     observed::{Denial, Refusal},
     output::Action,
 };
-use evenkeel_port::util::lock;
+use evenkeel_port::{Cluster, Ownership, util::lock};
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -64,12 +64,35 @@ impl OwnerState {
     }
 }
 
+async fn own(cluster: &dyn Cluster, owner: &OwnerReference) -> Result<(), Failure> {
+    match cluster.ownership() {
+        Some(ownership) => ownership.own(owner).await,
+        None => Ok(()),
+    }
+}
+
+async fn owner_now(
+    cluster: &dyn Cluster,
+    owner: &OwnerReference,
+) -> Result<Option<OwnerReference>, Failure> {
+    match cluster.ownership() {
+        Some(ownership) => ownership.owner_now(owner).await,
+        None => Ok(Some(owner.clone())),
+    }
+}
+
 impl Task {
+    fn take_ownerless(&self) -> bool {
+        self.cluster
+            .ownership()
+            .is_some_and(Ownership::take_ownerless)
+    }
+
     /// Starts a repair if the cluster has seen objects without an owner. `listed` is `true` if a
     /// list has just completed.
     pub(crate) fn check_ownerless(&mut self, listed: bool) {
         let is_due = match self.owner_state.repair {
-            Repair::NotNeeded => self.cluster.take_ownerless() && self.requests().owner.is_some(),
+            Repair::NotNeeded => self.take_ownerless() && self.requests().owner.is_some(),
             Repair::Due => true,
             Repair::Running => false,
             Repair::Failed => listed,
@@ -87,10 +110,10 @@ impl Task {
     fn start_owner_repair(&mut self, owner: OwnerReference) {
         self.owner_state.repair = Repair::Running;
         // The repair covers everything that has been seen so far.
-        self.cluster.take_ownerless();
+        self.take_ownerless();
         let cluster = self.cluster.clone();
         self.tasks
-            .spawn(async move { TaskResult::OwnerRepaired(cluster.own(&owner).await) });
+            .spawn(async move { TaskResult::OwnerRepaired(own(&*cluster, &owner).await) });
     }
 
     /// Records the result of a repair, and reports it unless it repeats the last failure.
@@ -120,12 +143,12 @@ impl Task {
         };
         if !std::mem::replace(&mut self.owner_state.all_owned, true) {
             // This call also covers the objects that have been seen without an owner.
-            self.cluster.take_ownerless();
+            self.take_ownerless();
             let cluster = self.cluster.clone();
             self.tasks.spawn(async move {
-                let owned = cluster.own(&owner).await;
+                let owned = own(&*cluster, &owner).await;
                 if let Err(why) = &owned {
-                    tracing::warn!(target: "evenkeel::shell::task::owner", ?why, "cannot set the owner reference on all executors");
+                    tracing::warn!(target: "evenkeel::runtime::task::owner", ?why, "cannot set the owner reference on all executors");
                 }
                 TaskResult::OwnerSet(owned.is_ok())
             });
@@ -152,7 +175,7 @@ impl Task {
         let (cluster, time_limit) = (self.cluster.clone(), self.request_timeout());
         self.tasks.spawn(async move {
             sleep(delay).await;
-            let found = timeout(time_limit, cluster.owner_now(&owner)).await;
+            let found = timeout(time_limit, owner_now(&*cluster, &owner)).await;
             TaskResult::OwnerFetched(found.unwrap_or(Err(Failure::TimedOut)))
         });
     }
@@ -188,7 +211,7 @@ impl Task {
             Ok(None) => {}
             Err(why) if is_repair_due => self.on_owner_repaired(Err(why)),
             Err(why) => {
-                tracing::warn!(target: "evenkeel::shell::task::owner", ?why, "cannot re-read the executors' owner")
+                tracing::warn!(target: "evenkeel::runtime::task::owner", ?why, "cannot re-read the executors' owner")
             }
         }
         self.publish_details();

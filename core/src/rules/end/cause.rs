@@ -91,7 +91,7 @@ fn cause(executor: &Executor, signs: &Signals<'_>, evidence: &Evidence) -> Cause
     let end = ends::find(signs);
     let exit_code = evidence.exit_code;
     let by_decision = own_delete_cause(executor);
-    match end.reported_as() {
+    match end.reported_as {
         ReportedAs::Decision => by_decision.cloned().unwrap_or(Cause::DeletedByOther),
         ReportedAs::Completed(early_exit_reason) => completion_cause(executor, early_exit_reason),
         ReportedAs::AppFailed => Cause::AppFailed { exit_code },
@@ -142,7 +142,7 @@ pub(crate) fn classify_disruption(
         ..Signals::from_view(view)
     };
     let end = ends::find(&signs);
-    match end.reported_as() {
+    match end.reported_as {
         ReportedAs::StartFailed(reason) if !reason.is_empty() => Err(Cause::StartFailed {
             reason: reason.into(),
         }),
@@ -156,7 +156,7 @@ fn is_starting(executor: &Executor, view: &PodView) -> bool {
 }
 
 fn disruption(end: &End) -> Option<Disruption> {
-    match end.reported_as() {
+    match end.reported_as {
         ReportedAs::Evicted => Some(Disruption::Evicted),
         ReportedAs::Preempted => Some(Disruption::Preempted),
         ReportedAs::NodeLost => Some(Disruption::NodeLost),

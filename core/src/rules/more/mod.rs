@@ -4,9 +4,9 @@ pub(crate) mod refused;
 mod shared_quota;
 
 use crate::{
-    compat::encoding::stored_disk_limit,
     config::{GroupConfig, ResourceIncrease},
     ends,
+    flight::encoding::stored_disk_limit,
     input::Grant,
     output::Cause,
     snapshot::{Executor, Reducer, Scope},

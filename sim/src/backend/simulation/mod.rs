@@ -24,7 +24,7 @@ use evenkeel::{
         input::{DesiredChange, DesiredGroup, Shutdown},
         observed::Input,
     },
-    shell::RequestMaker,
+    runtime::RequestMaker,
     template::Templates,
 };
 use std::{

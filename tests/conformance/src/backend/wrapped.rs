@@ -45,7 +45,7 @@ pub(super) async fn reopened_cluster_adopts_only_remaining_jobs(
     let kept = fixture.start_running(1).await?;
     let deleted = fixture.start_running(2).await?;
     let list = async |cluster: &dyn Cluster| -> CaseResult<Vec<String>> {
-        let listing = cluster.list_pods(ListParams::default(), fixture.harness.timeout());
+        let listing = cluster.list(ListParams::default(), fixture.harness.timeout());
         let listing = listing
             .await
             .map_err(|error| format!("list failed: {error:?}"))?;

@@ -4,11 +4,12 @@
 use super::{FLEET, Stage, helpers::*};
 use evenkeel::{
     api::labels,
-    core::input::{Listing, Outcome, Refusal},
+    core::observed::{Listing, Outcome, Refusal},
     port::{ListParams, Request},
 };
 use futures::{StreamExt, stream};
 use serde_json::{Value, json};
+use std::time::Duration;
 use tokio::time::Instant;
 
 /// Returns the manifest of claim `number`, as `fleet` would create it.
@@ -35,7 +36,7 @@ async fn create_claim(stage: &dyn Stage, manifest: &Value) -> Outcome {
         name: name.into(),
         manifest: manifest.to_string(),
     };
-    stage.cluster().execute(request).await
+    stage.cluster().submit(request).await
 }
 
 /// Deletes a claim. Like the core, this retries if a slow server did not return the claim in time,
@@ -43,7 +44,7 @@ async fn create_claim(stage: &dyn Stage, manifest: &Value) -> Outcome {
 async fn delete_claim(stage: &dyn Stage, number: u32) -> Outcome {
     for _ in 0..60 {
         let name = claim_name(number).into();
-        let outcome = stage.cluster().execute(Request::DeleteClaim { name }).await;
+        let outcome = stage.cluster().submit(Request::DeleteClaim { name }).await;
         if outcome != Outcome::Refused(Refusal::TooLate) {
             return outcome;
         }
@@ -56,7 +57,11 @@ async fn list_with_claims(stage: &dyn Stage) -> Listing {
         claims: true,
         ..ListParams::default()
     };
-    stage.cluster().list(options).await.expect("a list")
+    stage
+        .cluster()
+        .list(options, Duration::MAX)
+        .await
+        .expect("a list")
 }
 
 pub(super) async fn created_claim_is_listed_with_its_fields(stage: &dyn Stage) {
@@ -81,7 +86,16 @@ pub(super) async fn created_claim_is_listed_with_its_fields(stage: &dyn Stage) {
 
 pub(super) async fn claims_are_listed_only_on_request(stage: &dyn Stage) {
     expect_done(&create_claim(stage, &claim(1, FLEET)).await);
-    let lists = |stage: &dyn Stage| stage.cluster().calls().get("list").copied().unwrap_or(0);
+    let lists = |stage: &dyn Stage| {
+        stage
+            .cluster()
+            .inspect()
+            .expect("the cluster implements Inspect")
+            .calls()
+            .get("list")
+            .copied()
+            .unwrap_or(0)
+    };
     let before = lists(stage);
     assert!(list(stage).await.claims.is_empty());
     assert_eq!(lists(stage), before + 1, "claims were not asked for");

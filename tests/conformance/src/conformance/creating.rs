@@ -1,7 +1,7 @@
 //! Pod creates: what each response reveals about the outcome of the request (GROW-3, FAIL-3).
 
 use super::{Stage, helpers::*};
-use evenkeel::core::{input::Outcome, input::Refusal};
+use evenkeel::core::observed::{Outcome, Refusal};
 use futures::{StreamExt, stream};
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -81,7 +81,14 @@ pub(super) async fn a_bad_quantity_is_invalid(stage: &dyn Stage) {
 
 pub(super) async fn concurrent_creates_all_succeed(stage: &dyn Stage) {
     const PODS: u32 = 200;
-    let before = stage.cluster().calls().get("create").copied().unwrap_or(0);
+    let before = stage
+        .cluster()
+        .inspect()
+        .expect("the cluster implements Inspect")
+        .calls()
+        .get("create")
+        .copied()
+        .unwrap_or(0);
     let created = stream::iter(1..=PODS)
         .map(|sequence| create_pod(stage, sequence))
         .buffer_unordered(128);
@@ -94,7 +101,13 @@ pub(super) async fn concurrent_creates_all_succeed(stage: &dyn Stage) {
     );
     assert_eq!(list(stage).await.pods.len(), PODS as usize);
     assert_eq!(
-        stage.cluster().calls().get("create").copied(),
+        stage
+            .cluster()
+            .inspect()
+            .expect("the cluster implements Inspect")
+            .calls()
+            .get("create")
+            .copied(),
         Some(before + u64::from(PODS))
     );
 }

@@ -1,7 +1,7 @@
 //! Pod deletes: their steps, revisions and preconditions (SEE-5, SHRINK-1, END-2).
 
 use super::{Stage, helpers::*};
-use evenkeel::core::input::{Outcome, Phase};
+use evenkeel::core::{input::Phase, observed::Outcome};
 
 pub(super) async fn unscheduled_pod_is_removed_in_two_steps(stage: &dyn Stage) {
     let (uid, _) = create_pod(stage, 1).await;
@@ -78,8 +78,8 @@ pub(super) async fn pod_can_be_removed_while_still_running(stage: &dyn Stage) {
     let removed = loop {
         // The update from the kubelet's own delete may arrive first.
         match watch.next().await {
-            evenkeel::core::input::WatchEvent::Left(view) => break view,
-            evenkeel::core::input::WatchEvent::Seen(view) => assert!(view.deleting.is_some()),
+            evenkeel::core::observed::WatchEvent::Left(view) => break view,
+            evenkeel::core::observed::WatchEvent::Seen(view) => assert!(view.deleting.is_some()),
             other => panic!("{other:?}"),
         }
     };

@@ -5,7 +5,7 @@ use evenkeel::{
     api::labels,
     core::{
         Revision, Uid,
-        input::{Listing, Outcome, PodView, WatchEnd, WatchEvent},
+        observed::{Listing, Outcome, PodView, WatchEnd, WatchEvent},
         types::ExecutorId,
     },
     port::{Cluster, ListParams, Request},
@@ -52,7 +52,7 @@ pub(super) async fn try_create(stage: &dyn Stage, manifest: &Value) -> Outcome {
     let manifest = manifest.to_string();
     stage
         .cluster()
-        .execute(Request::Create { name, manifest })
+        .submit(Request::Create { name, manifest })
         .await
 }
 
@@ -84,7 +84,7 @@ pub(super) async fn delete(
         uid: uid.cloned(),
         revision,
     };
-    stage.cluster().execute(request).await
+    stage.cluster().submit(request).await
 }
 
 pub(super) async fn mark_finished(stage: &dyn Stage, sequence: u32, uid: &Uid) -> Outcome {
@@ -92,13 +92,13 @@ pub(super) async fn mark_finished(stage: &dyn Stage, sequence: u32, uid: &Uid) -
         name: name(sequence).into(),
         uid: uid.clone(),
     };
-    stage.cluster().execute(request).await
+    stage.cluster().submit(request).await
 }
 
 pub(super) async fn list(stage: &dyn Stage) -> Listing {
     stage
         .cluster()
-        .list(ListParams::default())
+        .list(ListParams::default(), Duration::MAX)
         .await
         .expect("a list")
 }

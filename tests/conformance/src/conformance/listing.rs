@@ -38,7 +38,7 @@ pub(super) async fn only_the_fleets_own_pods_are_listed(stage: &dyn Stage) {
     );
     let others = stage
         .cluster_of("other")
-        .list(ListParams::default())
+        .list(ListParams::default(), Duration::MAX)
         .await
         .expect("a list");
     assert_eq!(names(&others), ["other-exec-1-1"]);
@@ -51,10 +51,13 @@ pub(super) async fn finished_pods_are_listed_only_with_all(stage: &dyn Stage) {
     assert_eq!(names(&list(stage).await), [name(2)]);
     let all = stage
         .cluster()
-        .list(ListParams {
-            all: true,
-            ..ListParams::default()
-        })
+        .list(
+            ListParams {
+                all: true,
+                ..ListParams::default()
+            },
+            Duration::MAX,
+        )
         .await
         .expect("a list");
     assert_eq!(names(&all), [name(1), name(2)]);

@@ -1,7 +1,7 @@
 //! Marking pods with the label `evenkeel.dev/finished` (END-2).
 
 use super::{Stage, helpers::*};
-use evenkeel::core::input::Outcome;
+use evenkeel::core::observed::Outcome;
 
 pub(super) async fn marked_pod_leaves_watch_without_deletion(stage: &dyn Stage) {
     let (uid, _) = create_pod(stage, 1).await;

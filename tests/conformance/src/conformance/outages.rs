@@ -2,34 +2,41 @@
 
 use super::{Stage, helpers::*};
 use evenkeel::{
-    core::input::{Failure, Outcome, Refusal, WatchEnd},
+    core::{
+        input::Failure,
+        observed::{Outcome, Refusal, WatchEnd},
+    },
     port::{LeaseError, LeaseRequest, ListParams},
 };
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 pub(super) async fn requests_to_unreachable_server_are_not_sent(stage: &dyn Stage) {
     let (uid, revision) = create_pod(stage, 1).await;
-    let before = stage.cluster().calls();
+    let before = stage
+        .cluster()
+        .inspect()
+        .expect("the cluster implements Inspect")
+        .calls();
     stage.reachable(false).await;
     let cluster = stage.cluster();
-    let not_sent = || Outcome::Refused(Refusal::NotSent(Failure::Unreachable));
+    let not_sent = || Outcome::Refused(Refusal::NotSent(Failure::Unreachable.into()));
     // A pooled connection may turn out to be broken only when it is used. The second attempt has a
     // definite outcome.
     let first = try_create(stage, &fleet_pod(2)).await;
     assert!(
-        first == not_sent() || first == Outcome::Unclear(Failure::Unreachable),
+        first == not_sent() || first == Outcome::Unclear(Failure::Unreachable.into()),
         "{first:?}"
     );
     assert_eq!(try_create(stage, &fleet_pod(2)).await, not_sent());
     assert_eq!(delete(stage, 1, Some(&uid), None).await, not_sent());
     assert_eq!(mark_finished(stage, 1, &uid).await, not_sent());
     assert_eq!(
-        cluster.list(ListParams::default()).await,
-        Err(Failure::Unreachable)
+        cluster.list(ListParams::default(), Duration::MAX).await,
+        Err(Failure::Unreachable.into())
     );
     assert_eq!(
         cluster.watch(revision).await.err(),
-        Some(WatchEnd::Failed(Failure::Unreachable))
+        Some(WatchEnd::Failed(Failure::Unreachable.into()))
     );
     assert_eq!(
         cluster.lease(LeaseRequest::Get).await,
@@ -37,7 +44,12 @@ pub(super) async fn requests_to_unreachable_server_are_not_sent(stage: &dyn Stag
     );
     let sent = |calls: &BTreeMap<_, u64>| calls.get("list").copied().unwrap_or(0);
     assert_eq!(
-        sent(&cluster.calls()),
+        sent(
+            &cluster
+                .inspect()
+                .expect("the cluster implements Inspect")
+                .calls()
+        ),
         sent(&before),
         "requests that were not sent must not be counted"
     );
@@ -50,7 +62,8 @@ pub(super) async fn an_open_watch_ends(stage: &dyn Stage) {
     let watch = Watch::from_now(stage).await;
     stage.reachable(false).await;
     match watch.expect_end().await {
-        WatchEnd::Failed(Failure::Unreachable) | WatchEnd::Closed => {}
+        WatchEnd::Closed => {}
+        WatchEnd::Failed(error) if error.failure == Failure::Unreachable => {}
         other => panic!("{other:?}"),
     }
     stage.reachable(true).await;

@@ -2,10 +2,11 @@
 
 use super::{FLEET, Stage, helpers::*};
 use evenkeel::{
-    core::input::Outcome,
+    core::observed::Outcome,
     port::{ListParams, Request},
 };
 use futures::FutureExt as _;
+use std::time::Duration;
 
 pub(super) async fn create_is_repeatable_after_a_lost_response(stage: &dyn Stage) {
     let pod = fleet_pod(1);
@@ -24,7 +25,10 @@ pub(super) async fn reopened_adapter_finds_only_remaining_pods(stage: &dyn Stage
     let (deleted, _) = create_pod(stage, 2).await;
     expect_done(&delete(stage, 2, Some(&deleted), None).await);
     let reopened = stage.cluster_of(FLEET);
-    let listing = reopened.list(ListParams::default()).await.expect("a list");
+    let listing = reopened
+        .list(ListParams::default(), Duration::MAX)
+        .await
+        .expect("a list");
     assert_eq!(names(&listing), [name(1)]);
     let pod = &listing.pods[0];
     assert_eq!(
@@ -35,7 +39,7 @@ pub(super) async fn reopened_adapter_finds_only_remaining_pods(stage: &dyn Stage
         name: name(1).into(),
         manifest: fleet_pod(1).to_string(),
     };
-    match reopened.execute(create).await {
+    match reopened.submit(create).await {
         Outcome::Exists(Some(view)) => assert_eq!(view.uid, kept),
         other => panic!("{other:?}"),
     }

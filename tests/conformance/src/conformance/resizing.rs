@@ -4,7 +4,8 @@ use super::{Stage, helpers::*};
 use evenkeel::{
     core::{
         Uid,
-        input::{MemoryView, Outcome, Refusal},
+        input::MemoryView,
+        observed::{Outcome, Refusal},
     },
     port::Request,
 };
@@ -47,7 +48,7 @@ async fn resize(stage: &dyn Stage, uid: &Uid, request: u64, limit: u64) -> Outco
         request,
         limit,
     };
-    stage.cluster().execute(request).await
+    stage.cluster().submit(request).await
 }
 
 fn memory_view(limit: u64, asked: u64, infeasible: bool) -> Option<MemoryView> {
@@ -178,6 +179,6 @@ pub(super) async fn unknown_container_is_invalid(stage: &dyn Stage) {
         request: 2 * GI,
         limit: 2 * GI,
     };
-    assert_invalid(&stage.cluster().execute(request).await, "spec");
+    assert_invalid(&stage.cluster().submit(request).await, "spec");
     assert_eq!(list(stage).await.pods[0].memory, memory_view(GI, GI, false));
 }

@@ -1,7 +1,7 @@
 //! Pending pods that wait for a node, a scheduling gate, a volume or an image (GROW-6, CLAIM).
 
 use super::{Stage, helpers::*};
-use evenkeel::core::input::PodView;
+use evenkeel::core::observed::Conditions;
 use serde_json::json;
 
 const GATED: &str = "queued behind a scheduling gate";
@@ -12,6 +12,8 @@ async fn pending_reason(stage: &dyn Stage) -> (bool, String) {
     list(stage).await;
     let pending = stage
         .cluster()
+        .inspect()
+        .expect("the cluster implements Inspect")
         .waits_for(&name(1))
         .expect("the pod is pending");
     (pending.unscheduled, pending.says)
@@ -23,8 +25,10 @@ pub(super) async fn gated_pod_is_reported_as_queued(stage: &dyn Stage) {
     expect_done(&try_create(stage, &pod).await);
     assert_eq!(pending_reason(stage).await, (true, GATED.to_owned()));
     let view = list(stage).await.pods.remove(0);
-    let waiting = vec![PodView::QUEUED.into()];
-    assert_eq!((view.node, view.waiting), (None, waiting));
+    assert_eq!(
+        (view.node, view.conditions),
+        (None, conditions(|it| it.queued = true))
+    );
 }
 
 pub(super) async fn scheduler_message_is_reported(stage: &dyn Stage) {
@@ -38,7 +42,7 @@ pub(super) async fn scheduler_message_is_reported(stage: &dyn Stage) {
         message.ends_with("3 node(s) didn't match Pod's node affinity/selector"),
         "{message}"
     );
-    assert!(list(stage).await.pods[0].waiting.is_empty());
+    assert_eq!(list(stage).await.pods[0].conditions, Conditions::default());
 }
 
 pub(super) async fn volume_affinity_conflict_is_reported(stage: &dyn Stage) {
@@ -47,23 +51,30 @@ pub(super) async fn volume_affinity_conflict_is_reported(stage: &dyn Stage) {
     let condition = ["PodScheduled", "False", "Unschedulable", message];
     stage.condition(&name(1), condition).await;
     let view = list(stage).await.pods.remove(0);
-    assert_eq!(view.waiting, [PodView::VOLUME_ELSEWHERE.into()]);
+    assert_eq!(
+        view.conditions,
+        conditions(|it| it.volume_node_conflict = true)
+    );
 }
 
 pub(super) async fn image_pull_is_reported(stage: &dyn Stage) {
     create_pod(stage, 1).await;
     stage.bind(&name(1), "node-a").await;
     stage.wait(&name(1), "ContainerCreating").await;
-    let waiting = list(stage).await.pods.remove(0).waiting;
-    assert_eq!(waiting, ["ContainerCreating".into()]);
+    let mut expected = conditions(|it| it.waiting = vec!["ContainerCreating".into()]);
+    assert_eq!(list(stage).await.pods[0].conditions, expected);
     for kind in ["Initialized", "PodReadyToStartContainers"] {
         stage.condition(&name(1), [kind, "True", "", ""]).await;
     }
-    let waiting = list(stage).await.pods.remove(0).waiting;
-    assert_eq!(
-        waiting,
-        ["ContainerCreating".into(), PodView::PULLING.into()]
-    );
+    expected.pulling = true;
+    assert_eq!(list(stage).await.pods[0].conditions, expected);
     let message = "image `registry.example/worker:1` is being pulled";
     assert_eq!(pending_reason(stage).await, (false, message.to_owned()));
+}
+
+/// Returns the conditions in which only those that `set` changes hold.
+fn conditions(set: impl FnOnce(&mut Conditions)) -> Conditions {
+    let mut conditions = Conditions::default();
+    set(&mut conditions);
+    conditions
 }

@@ -5,7 +5,8 @@ use evenkeel::{
     api::labels,
     core::{
         Revision,
-        input::{ContainerView, Phase, WatchEnd, WatchEvent},
+        input::{ContainerView, Phase},
+        observed::{WatchEnd, WatchEvent},
     },
 };
 use std::{collections::BTreeMap, time::Duration};

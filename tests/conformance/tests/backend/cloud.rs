@@ -109,7 +109,7 @@ trials! {
     async fn no_list_is_complete_while_a_start_is_unclear() {
         let rig = Rig::with_list_lag();
         rig.create_unclear().await;
-        assert!(rig.cluster.list_pods(ListParams::default(), secs(3)).await.is_err());
+        assert!(rig.cluster.list(ListParams::default(), secs(3)).await.is_err());
         assert_eq!(rig.pods().await.len(), 1);
     }
 
@@ -244,7 +244,7 @@ trials! {
         rig.scheduler.state().list_delay = secs(25);
         let mut answers = 0;
         for _ in 0..3 {
-            answers += u32::from(rig.cluster.list_pods(ListParams::default(), secs(10)).await.is_ok());
+            answers += u32::from(rig.cluster.list(ListParams::default(), secs(10)).await.is_ok());
         }
         assert_eq!(answers, 1);
     }
@@ -253,7 +253,7 @@ trials! {
         let rig = running(|_| ()).await;
         rig.scheduler.state().next_lists = vec![Err(Error::throttled("slow down")); 100].into();
         for _ in 0..600 {
-            let _ = rig.cluster.list_pods(ListParams::default(), secs(1)).await;
+            let _ = rig.cluster.list(ListParams::default(), secs(1)).await;
         }
         assert!(rig.scheduler.state().list_calls.len() < 20);
     }

@@ -9,7 +9,7 @@ use evenkeel::{
         config::EngineMode,
         output::{Cause, Evidence, Notice},
     },
-    shell::StartError,
+    runtime::StartError,
 };
 use std::{sync::Arc, time::Duration};
 use tokio::time::{sleep, timeout};

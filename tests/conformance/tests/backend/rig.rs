@@ -79,7 +79,7 @@ impl Rig {
             all: true,
             claims: false,
         };
-        self.cluster.list_pods(last, secs(seconds)).await.is_ok()
+        self.cluster.list(last, secs(seconds)).await.is_ok()
     }
 
     pub fn set_state(&self, state: JobState) {
@@ -115,7 +115,7 @@ impl Rig {
     }
 
     pub async fn pods(&self) -> Vec<PodView> {
-        let listing = self.cluster.list_pods(ListParams::default(), secs(3600));
+        let listing = self.cluster.list(ListParams::default(), secs(3600));
         listing.await.unwrap().pods
     }
 

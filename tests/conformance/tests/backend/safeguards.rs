@@ -12,7 +12,7 @@ use evenkeel::{
         input::Phase,
         observed::{Outcome, Refusal, WatchEnd, WatchEvent},
     },
-    port::{Cluster, ListParams, Request},
+    port::{Cluster, Inspect as _, ListParams, Request},
 };
 use futures::{StreamExt as _, future::join_all};
 use std::time::Duration;
@@ -170,7 +170,7 @@ trials! {
         rig.scheduler.state().on_stop = OnStop::Fail;
         rig.delete(None).await;
         rig.reopen();
-        let mut watch = rig.cluster.watch_pods(Revision::new(1).unwrap()).await.unwrap();
+        let mut watch = rig.cluster.watch(Revision::new(1).unwrap()).await.unwrap();
         let event = watch.next().await.unwrap();
         assert!(matches!(&event, WatchEvent::Seen(pod) if pod.deleting.is_some()), "{event:?}");
     }
@@ -181,9 +181,9 @@ trials! {
         assert_eq!(rig.pod().await.phase, Phase::Failed);
         rig.delete(None).await;
         for _ in 0..2 {
-            let listing = rig.cluster.list_pods(ListParams::default(), secs(60)).await.unwrap();
+            let listing = rig.cluster.list(ListParams::default(), secs(60)).await.unwrap();
             assert!(listing.pods.is_empty());
-            let mut watch = rig.cluster.watch_pods(listing.revision).await.unwrap();
+            let mut watch = rig.cluster.watch(listing.revision).await.unwrap();
             assert!(timeout(secs(40), watch.next()).await.is_err());
             rig.reopen();
         }
@@ -350,7 +350,7 @@ trials! {
     async fn exit_after_a_stop_belongs_to_the_delete() {
         let rig = Rig::with_job().await;
         rig.scheduler.state().on_stop = OnStop::Exit;
-        let mut watch = rig.cluster.watch_pods(rig.pod().await.revision).await.unwrap();
+        let mut watch = rig.cluster.watch(rig.pod().await.revision).await.unwrap();
         rig.delete(None).await;
         loop {
             match watch.next().await.unwrap() {
@@ -408,12 +408,12 @@ trials! {
     async fn failed_poll_ends_the_watch_and_changes_no_pod() {
         let rig = Rig::with_job().await;
         let pod = rig.pod().await;
-        let mut watch = rig.cluster.watch_pods(pod.revision).await.unwrap();
+        let mut watch = rig.cluster.watch(pod.revision).await.unwrap();
         rig.scheduler.state().is_down = true;
         let event = watch.next().await.unwrap();
         assert!(matches!(event, WatchEvent::Ended(WatchEnd::Failed(_))), "{event:?}");
-        assert!(rig.cluster.watch_pods(pod.revision).await.is_err());
-        assert!(rig.cluster.list_pods(ListParams::default(), secs(60)).await.is_err());
+        assert!(rig.cluster.watch(pod.revision).await.is_err());
+        assert!(rig.cluster.list(ListParams::default(), secs(60)).await.is_err());
         rig.scheduler.state().is_down = false;
         assert_eq!(rig.pod().await.revision, pod.revision);
     }
@@ -425,7 +425,7 @@ trials! {
                 true => rig.scheduler.state().list_delay = secs(86_400),
                 false => rig.scheduler.state().list_panics = true,
             }
-            assert!(rig.cluster.list_pods(ListParams::default(), secs(60)).await.is_err());
+            assert!(rig.cluster.list(ListParams::default(), secs(60)).await.is_err());
             rig.scheduler.state().list_delay = Duration::ZERO;
             rig.scheduler.state().list_panics = false;
             assert_eq!(rig.pod().await.phase, Phase::Running);

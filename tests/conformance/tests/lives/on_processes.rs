@@ -8,8 +8,8 @@
 use super::outcomes::{FLEET, id, outcome};
 use evenkeel::{
     PodTemplate,
-    core::input::Outcome,
-    port::{Cluster, ListParams, Request},
+    core::observed::Outcome,
+    port::{Cluster, Inspect as _, ListParams, Request},
     process::ProcessCluster,
 };
 use evenkeel_conformance::traces::{self, PodTrace, Step};
@@ -133,7 +133,7 @@ impl Driver {
             while cluster.lease_blocker().is_some() {
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
-            let listing = cluster.list(ListParams::default()).await;
+            let listing = cluster.list(ListParams::default(), Duration::MAX).await;
             (cluster, listing.expect("a list").revision.0.get())
         };
         let (cluster, since) = runtime.block_on(startup);
@@ -144,8 +144,8 @@ impl Driver {
         }
     }
 
-    fn execute(&self, request: Request) {
-        let outcome = self.runtime.block_on(self.cluster.execute(request));
+    fn submit(&self, request: Request) {
+        let outcome = self.runtime.block_on(self.cluster.submit(request));
         assert!(matches!(outcome, Outcome::Done { .. }), "{outcome:?}");
     }
 
@@ -235,7 +235,7 @@ fn run_on_process(name: &str, trace: &PodTrace) -> Option<PodTrace> {
     let (mut driver, mut steps) = (Some(Driver::open(state)), Vec::new());
     for next in script {
         match (next, driver.as_ref()) {
-            (ScriptCommand::Create, Some(driver)) => driver.execute(Request::Create {
+            (ScriptCommand::Create, Some(driver)) => driver.submit(Request::Create {
                 name: pod.clone(),
                 manifest: manifest.to_string(),
             }),
@@ -246,7 +246,7 @@ fn run_on_process(name: &str, trace: &PodTrace) -> Option<PodTrace> {
             }
             (ScriptCommand::Delete, Some(driver)) => {
                 wait_until(name, || handles_sigterm(program(state, &pod)?));
-                driver.execute(Request::Delete {
+                driver.submit(Request::Delete {
                     name: pod.clone(),
                     uid: None,
                     revision: None,

@@ -9,19 +9,18 @@
 use evenkeel::{
     api::{
         labels,
-        view::view,
         waits::{Known, PodEvent, of_events},
     },
     core::{
         Controller, ExecutorId, Input, Output, RequestId, Time, ends,
         input::{
             Checkpoint, ContainerView, DesiredChange, DesiredGroup, EngineReport, LeaseResult,
-            Listing, PodView, WatchEvent,
         },
+        observed::{Listing, PodView, WatchEvent},
         output::Notice,
         plan::Class,
     },
-    shell::ReasonSummary,
+    runtime::ReasonSummary,
 };
 use evenkeel_conformance::traces::{self, PodTrace, Step, TIMESTAMP};
 use serde_json::json;
@@ -87,7 +86,7 @@ impl Reader {
 
     fn handle(&mut self, input: Input) {
         self.now = Time(self.now.0 + 1000);
-        self.controller.handle(self.now, input);
+        self.controller.observe(self.now, input);
         while let Some(output) = self.controller.poll() {
             match output {
                 Output::List { request, .. } => self.list = Some(request),
@@ -121,12 +120,7 @@ impl Reader {
             (Some(request), _) => Input::Listed {
                 request,
                 started,
-                outcome: Ok(Listing {
-                    revision: pod.revision,
-                    pods: vec![pod],
-                    claims: Vec::new(),
-                    undecodable: Vec::new(),
-                }),
+                outcome: Ok(Listing::new(pod.revision, vec![pod])),
             },
             (None, Some(request)) => Input::Watched {
                 request,
@@ -140,7 +134,7 @@ impl Reader {
         self.handle(input);
         let class = self.class();
         if class == Some(Class::Running) {
-            self.handle(Input::Engine(EngineReport::Registered(id())));
+            self.handle(Input::from(EngineReport::Registered(id())));
         }
         class
     }
@@ -166,7 +160,8 @@ fn pod_view(trace: &PodTrace, nth: usize, step: &Step) -> PodView {
     ];
     let fleet_labels = fleet_labels.map(|(key, value)| (key.to_owned(), value));
     pod.metadata.labels = std::sync::Arc::new(fleet_labels.into());
-    view(&pod, FLEET, TIMESTAMP.parse().expect("a timestamp")).expect("a view")
+    evenkeel::api::view::pod_view(&pod, FLEET, TIMESTAMP.parse().expect("a timestamp"))
+        .expect("a view")
 }
 
 /// Returns the table row for a trace.
@@ -323,7 +318,7 @@ fn each_termination_kind_lists_its_traces() {
     }
     for end in ends::TABLE {
         let ended = traces_by_end.remove(end.name).unwrap_or_default();
-        assert_eq!(end.recorded_traces(), ended, "{}", end.name);
+        assert_eq!(end.recorded_traces, ended, "{}", end.name);
     }
 }
 

@@ -52,7 +52,7 @@ impl World {
             return Some(fault.clone());
         }
         let rng = &mut self.rng.api;
-        if !rng.percent(self.config.fault_profile().api_errors.get()) {
+        if !rng.percent(self.config.fault_profile.api_errors.get()) {
             return None;
         }
         Some(match rng.below(7) {

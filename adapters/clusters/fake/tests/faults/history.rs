@@ -1,7 +1,7 @@
 //! The ground-truth change history, and stale reads from a lagging API server.
 
 use super::super::kit::*;
-use evenkeel_core::input::Listing;
+use evenkeel_core::observed::Listing;
 use evenkeel_fake::{World, WorldConfig};
 use evenkeel_port::ListParams;
 
@@ -67,7 +67,7 @@ fn history_is_bounded() {
 }
 
 fn listing_at(world: &mut World, revision: u64) -> Option<Listing> {
-    world.listing_at(FLEET, ListParams::default(), revision)
+    world.list_pods_at(FLEET, ListParams::default(), revision)
 }
 
 #[test]
@@ -88,7 +88,10 @@ fn lagging_server_returns_stale_list() {
     assert!(old.pods[0].age_ms >= 10_000, "the clock is not behind");
     let now = world.revision();
     let new = listing_at(&mut world, now).expect("now");
-    assert_eq!(world.listing(FLEET, ListParams::default()), Ok(new.clone()));
+    assert_eq!(
+        world.list_pods(FLEET, ListParams::default()),
+        Ok(new.clone())
+    );
     assert_eq!(names(&new), ["b"]);
     assert_eq!(
         listing_at(&mut world, now + 1),
@@ -120,7 +123,7 @@ fn stale_list_includes_stale_claims() {
         claims: true,
     };
     let mut claims = |revision| {
-        let listing = world.listing_at(FLEET, options, revision).expect("kept");
+        let listing = world.list_pods_at(FLEET, options, revision).expect("kept");
         let claims = listing.claims.iter();
         claims.map(|claim| claim.deleting).collect::<Vec<_>>()
     };

@@ -1,7 +1,7 @@
 //! Namespaces in which pods cannot be created.
 
 use super::super::kit::*;
-use evenkeel_core::input::{Outcome, Refusal};
+use evenkeel_core::observed::{Outcome, Refusal};
 use evenkeel_fake::Namespace;
 
 #[test]
@@ -15,7 +15,7 @@ fn terminating_namespace_rejects_creates() {
     assert_eq!((refused.code, &*refused.message), (403, message));
     assert_eq!(refused.causes, ["NamespaceTerminating"]);
     let gone = Outcome::Refused(Refusal::NamespaceGone);
-    assert_eq!(world.execute(FLEET, &create_request("b")), gone);
+    assert_eq!(world.submit(FLEET, &create_request("b")), gone);
     world.delete_as_other_client("a").expect("deleted");
     world.set_namespace(Namespace::Active);
     create(&mut world, "b");
@@ -31,7 +31,7 @@ fn missing_namespace_is_not_found() {
     let message = r#"namespaces "default" not found"#;
     assert_eq!((refused.code, &*refused.message), (404, message));
     let gone = Outcome::Refused(Refusal::NamespaceGone);
-    assert_eq!(world.execute(FLEET, &create_request("a")), gone);
+    assert_eq!(world.submit(FLEET, &create_request("a")), gone);
 }
 
 #[test]
@@ -44,7 +44,7 @@ fn a_new_namespace_lacks_its_service_account_for_a_moment() {
     let message = r#"pods "a" is forbidden: error looking up service account default/default: serviceaccount "default" not found"#;
     assert_eq!((refused.code, &*refused.message), (403, message));
     let gone = Outcome::Refused(Refusal::NamespaceGone);
-    assert_eq!(world.execute(FLEET, &create_request("a")), gone);
+    assert_eq!(world.submit(FLEET, &create_request("a")), gone);
     world.set_service_account(true);
     create(&mut world, "a");
 }

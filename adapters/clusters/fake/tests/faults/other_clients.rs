@@ -2,7 +2,7 @@
 
 use super::super::kit::*;
 use evenkeel_api::labels;
-use evenkeel_core::input::{Outcome, WatchEvent};
+use evenkeel_core::observed::{Outcome, WatchEvent};
 use evenkeel_port::ListParams;
 
 #[test]
@@ -17,32 +17,38 @@ fn other_client_can_create_pod_with_fleet_labels() {
         all.extend(executor.map(|id| (labels::EXECUTOR, id)));
         world.create_labelled(name, &all).expect("created");
     }
-    let listing = world.listing(FLEET, ListParams::default()).expect("listed");
+    let listing = world
+        .list_pods(FLEET, ListParams::default())
+        .expect("listed");
     let seen = listing.pods.iter();
     let ids: Vec<_> = seen.map(|pod| pod.labels.executor.as_deref()).collect();
     assert_eq!(ids, [Some("1-900"), None, Some("not-an-id")]);
-    let taken = world.execute(FLEET, &create_request("odd"));
+    let taken = world.submit(FLEET, &create_request("odd"));
     assert!(matches!(taken, Outcome::Exists(Some(_))), "{taken:?}");
 }
 
 #[test]
 fn removing_and_restoring_label_leaves_and_reenters_watch() {
     let mut world = running("a");
-    let listing = world.listing(FLEET, ListParams::default()).expect("listed");
-    let id = world.watch_open(FLEET, listing.revision).expect("a watch");
+    let listing = world
+        .list_pods(FLEET, ListParams::default())
+        .expect("listed");
+    let id = world
+        .open_pod_watch(FLEET, listing.revision)
+        .expect("a watch");
     world
         .set_labels("a", &[(labels::FLEET, None)])
         .expect("set");
-    let removed = world.watch_poll(FLEET, id);
+    let removed = world.next_watch_event(FLEET, id);
     assert!(matches!(removed, Some(WatchEvent::Left(view)) if view.deleting.is_none()));
     world
         .set_labels("a", &[(labels::FLEET, Some("other"))])
         .expect("set");
-    assert_eq!(world.watch_poll(FLEET, id), None);
+    assert_eq!(world.next_watch_event(FLEET, id), None);
     world
         .set_labels("a", &[(labels::FLEET, Some(FLEET))])
         .expect("set");
-    let back = world.watch_poll(FLEET, id);
+    let back = world.next_watch_event(FLEET, id);
     assert!(matches!(back, Some(WatchEvent::Seen(view)) if *view.name == *"a"));
 }
 

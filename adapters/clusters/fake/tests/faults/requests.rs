@@ -1,7 +1,10 @@
 //! Injected API responses.
 
 use super::super::kit::*;
-use evenkeel_core::input::{Failure, Outcome, Refusal};
+use evenkeel_core::{
+    input::Failure,
+    observed::{Denial, Outcome, Refusal},
+};
 use evenkeel_fake::{Fault, Kind, Quota, Verb};
 use evenkeel_port::{ListParams, Request};
 
@@ -19,10 +22,13 @@ fn each_fault_maps_to_the_outcome_of_its_status_code() {
         ),
         (Fault::bad_request("no"), invalid("no")),
         (Fault::invalid("never"), invalid("never")),
-        (Fault::timeout(), Outcome::Unclear(Failure::Server(504))),
+        (
+            Fault::timeout(),
+            Outcome::Unclear(Failure::Server(504).into()),
+        ),
         (
             Fault::internal_error(),
-            Outcome::Unclear(Failure::Server(500)),
+            Outcome::Unclear(Failure::Server(500).into()),
         ),
         (Fault::server_timeout(), throttled(1_000)),
         (Fault::throttled(), throttled(1_000)),
@@ -31,7 +37,7 @@ fn each_fault_maps_to_the_outcome_of_its_status_code() {
     ] {
         let mut world = world();
         world.fail_next(Kind::Pods, Verb::Create, fault.clone());
-        let response = world.execute(FLEET, &create_request("a"));
+        let response = world.submit(FLEET, &create_request("a"));
         assert_eq!(response, outcome, "{fault:?}");
         assert!(world.pod("a").is_none());
     }
@@ -42,8 +48,8 @@ fn error_response_may_follow_an_applied_write() {
     let mut world = world();
     let fault = Fault::internal_error().after_effect();
     world.fail_next(Kind::Pods, Verb::Create, fault);
-    let response = world.execute(FLEET, &create_request("a"));
-    assert_eq!(response, Outcome::Unclear(Failure::Server(500)));
+    let response = world.submit(FLEET, &create_request("a"));
+    assert_eq!(response, Outcome::Unclear(Failure::Server(500).into()));
     assert!(world.pod("a").is_some());
     assert_eq!(Fault::LostReply.after_effect(), Fault::LostReply);
 }
@@ -54,7 +60,7 @@ fn persistent_fault_lasts_until_cleared() {
     let list = (Kind::Pods, Verb::List);
     world.set_fault(list.0, list.1, Some(Fault::throttled_for(3)));
     world.fail_next(list.0, list.1, Fault::unavailable());
-    let failures = [(); 3].map(|()| world.listing(FLEET, ListParams::default()).err());
+    let failures = [(); 3].map(|()| world.list_pods(FLEET, ListParams::default()).err());
     let expected = [Failure::Server(503), Failure::Throttled, Failure::Throttled];
     assert_eq!(
         failures,
@@ -63,7 +69,7 @@ fn persistent_fault_lasts_until_cleared() {
     );
     create(&mut world, "a");
     world.set_fault(list.0, list.1, None);
-    assert!(world.listing(FLEET, ListParams::default()).is_ok());
+    assert!(world.list_pods(FLEET, ListParams::default()).is_ok());
 }
 
 #[test]
@@ -77,16 +83,19 @@ fn fault_can_target_one_group() {
     };
     world.set_group_fault("gpu", Some(Fault::webhook_fails("devices.example.org")));
     for name in ["a", "b"] {
-        let response = world.execute(FLEET, &create(name, "gpu"));
+        let response = world.submit(FLEET, &create(name, "gpu"));
         let Outcome::Refused(refusal) = response else {
             panic!("{response:?}");
         };
-        assert!(refusal.is_by_failing_webhook(), "{refusal:?}");
+        assert!(
+            matches!(refusal, Refusal::NotPermitted(Denial::WebhookFailing, _)),
+            "{refusal:?}"
+        );
     }
     let is_created = |outcome| matches!(outcome, Outcome::Done { .. });
-    assert!(is_created(world.execute(FLEET, &create("c", "plain"))));
+    assert!(is_created(world.submit(FLEET, &create("c", "plain"))));
     world.set_group_fault("gpu", None);
-    assert!(is_created(world.execute(FLEET, &create("a", "gpu"))));
+    assert!(is_created(world.submit(FLEET, &create("a", "gpu"))));
 }
 
 #[test]
@@ -95,13 +104,10 @@ fn permissions_and_quotas_change_at_runtime() {
     let delete = delete_request("a");
     create(&mut world, "a");
     world.deny(Kind::Pods, Verb::Delete);
-    let denied = world.execute(FLEET, &delete);
+    let denied = world.submit(FLEET, &delete);
     assert!(matches!(denied, Outcome::Refused(Refusal::Forbidden(_))));
     world.permit(Kind::Pods, Verb::Delete);
-    assert!(matches!(
-        world.execute(FLEET, &delete),
-        Outcome::Done { .. }
-    ));
+    assert!(matches!(world.submit(FLEET, &delete), Outcome::Done { .. }));
     for (pods, fits) in [(Some(1), true), (Some(1), false), (Some(2), true)] {
         world.set_quota(Some(Quota {
             name: "few".into(),
@@ -109,7 +115,7 @@ fn permissions_and_quotas_change_at_runtime() {
             ..Quota::default()
         }));
         let name = format!("b{}", world.pods().count());
-        let created = world.execute(FLEET, &create_request(&name));
+        let created = world.submit(FLEET, &create_request(&name));
         assert_eq!(matches!(created, Outcome::Done { .. }), fits, "{created:?}");
     }
     world.set_quota(None);

@@ -13,7 +13,9 @@ fn names(world: &World) -> Vec<&str> {
 fn restore_discards_changes_after_backup() {
     let mut world = running("a");
     let backup = world.revision();
-    let listing = world.listing(FLEET, ListParams::default()).expect("listed");
+    let listing = world
+        .list_pods(FLEET, ListParams::default())
+        .expect("listed");
     for index in 0..5 {
         create(&mut world, &format!("b{index}"));
     }
@@ -36,7 +38,9 @@ fn restore_discards_changes_after_backup() {
         [],
         "a watch from a future revision is silent until that revision is reached"
     );
-    let again = world.listing(FLEET, ListParams::default()).expect("listed");
+    let again = world
+        .list_pods(FLEET, ListParams::default())
+        .expect("listed");
     assert!(again.revision > listing.revision && again.revision.get() < last);
     advance_ms(&mut world, 10_000);
     assert_eq!(phase(&world, "a"), "Running", "its kubelet noticed nothing");

@@ -5,7 +5,7 @@ use evenkeel_api::{
     labels,
     pod::{OwnerReference, Pod},
 };
-use evenkeel_core::input::Outcome;
+use evenkeel_core::observed::Outcome;
 use evenkeel_fake::{Quota, Sidecar, Webhook};
 use evenkeel_port::ListParams;
 use std::{collections::BTreeMap, sync::Arc};
@@ -35,7 +35,7 @@ fn webhook_mutates_every_created_pod() {
         annotations: BTreeMap::from([("sidecar.istio.io/status".into(), "injected".into())]),
         owner: Some(owner.clone()),
     }));
-    let created = world.execute(FLEET, &create_request("a"));
+    let created = world.submit(FLEET, &create_request("a"));
     assert!(matches!(created, Outcome::Done { .. }));
     let pod = Arc::clone(world.pod("a").expect("created"));
     assert_eq!(containers(&pod), ["istio-proxy", "main"]);
@@ -46,7 +46,9 @@ fn webhook_mutates_every_created_pod() {
     assert_eq!(pod.metadata.owner_references, [owner]);
     advance_ms(&mut world, 10_000);
     assert_eq!(phase(&world, "a"), "Running");
-    let listing = world.listing(FLEET, ListParams::default()).expect("listed");
+    let listing = world
+        .list_pods(FLEET, ListParams::default())
+        .expect("listed");
     assert_eq!(
         listing.pods.len(),
         1,

@@ -5,13 +5,13 @@ use crate::KubeCluster;
 use async_trait::async_trait;
 use evenkeel_api::{labels, pod::OwnerReference, waits::PendingReason};
 use evenkeel_core::{
-    ExecutorId, Name, Revision, Uid,
-    input::{self, Failure},
+    ExecutorId, Revision, Uid,
+    input::Failure,
     observed::{Error, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
 use evenkeel_port::{
-    Cluster, Lease, LeaseError, LeaseRequest, ListParams, LogError, LogParams, LogText, Request,
-    util::lock,
+    AvoidedNodes, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, ListParams,
+    LogError, LogParams, LogText, Ownership, Request, util::lock,
 };
 use futures::{FutureExt as _, future::BoxFuture, stream::BoxStream};
 use serde_json::Value;
@@ -111,22 +111,14 @@ impl Cluster for SharedCluster {
         self.direct.fleet()
     }
 
-    fn place(&self) -> Option<String> {
-        self.direct.place()
-    }
-
-    async fn list_pods(&self, options: ListParams, timeout: Duration) -> Result<Listing, Error> {
+    async fn list(&self, options: ListParams, timeout: Duration) -> Result<Listing, Error> {
         // A list must be fresh (SEE-5), so it is never served from the shared watch.
         let _permit = self.shared.lists.acquire().await;
-        self.direct.list_pods(options, timeout).await
+        self.direct.list(options, timeout).await
     }
 
-    async fn watch_pods(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
+    async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
         self.shared.pods.subscribe(&self.direct, from).await
-    }
-
-    async fn ready(&self) {
-        self.direct.ready().await;
     }
 
     async fn submit(&self, request: Request) -> Outcome {
@@ -148,40 +140,6 @@ impl Cluster for SharedCluster {
         hooks.create(id, pod, &send).await
     }
 
-    async fn resize_of(&self, pod: &str, limit: u64) -> Option<(Name, u64)> {
-        self.direct.resize_of(pod, limit).await
-    }
-
-    async fn annotate(
-        &self,
-        pod: &str,
-        uid: &Uid,
-        annotations: &[(&'static str, Option<&'static str>)],
-    ) -> input::Outcome {
-        let write = async { self.direct.annotate(pod, uid, annotations).await.into() };
-        self.in_turn(write).await.into()
-    }
-
-    async fn has_karpenter(&self) -> bool {
-        self.shared.base.has_karpenter().await
-    }
-
-    fn take_ownerless(&self) -> bool {
-        self.direct.take_ownerless()
-    }
-
-    async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
-        let _permit = self.shared.lists.acquire().await;
-        match self.may_write() {
-            true => self.direct.own(owner).await,
-            false => Err(Failure::TimedOut),
-        }
-    }
-
-    async fn owner_now(&self, owner: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {
-        self.direct.owner_now(owner).await
-    }
-
     async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
         match &self.lease {
             Some(lease) => {
@@ -193,14 +151,28 @@ impl Cluster for SharedCluster {
         }
     }
 
-    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
-        self.direct.waits_for(pod)
+    fn info(&self) -> ClusterInfo {
+        self.direct.info()
     }
 
-    #[allow(deprecated, reason = "forwards the old method")]
-    async fn told_of(&self, pod: &str) -> Result<Option<PendingReason>, Failure> {
-        let _permit = self.shared.event_reads.acquire().await;
-        self.direct.told_of(pod).await
+    async fn prepare(&self, request: Request, avoid: &AvoidedNodes) -> Request {
+        let karpenter = &self.shared.base.karpenter;
+        self.direct.prepare_with(request, avoid, karpenter).await
+    }
+
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
+    }
+
+    fn ownership(&self) -> Option<&dyn Ownership> {
+        Some(self)
+    }
+}
+
+#[async_trait]
+impl Inspect for SharedCluster {
+    fn waits_for(&self, pod: &str) -> Option<PendingReason> {
+        self.direct.waits_for(pod)
     }
 
     async fn reason_from_events(
@@ -223,6 +195,23 @@ impl Cluster for SharedCluster {
     fn calls(&self) -> BTreeMap<&'static str, u64> {
         self.direct.calls()
     }
+}
 
-    evenkeel_port::derive_frozen_methods!();
+#[async_trait]
+impl Ownership for SharedCluster {
+    fn take_ownerless(&self) -> bool {
+        self.direct.take_ownerless()
+    }
+
+    async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
+        let _permit = self.shared.lists.acquire().await;
+        match self.may_write() {
+            true => self.direct.own(owner).await,
+            false => Err(Failure::TimedOut),
+        }
+    }
+
+    async fn owner_now(&self, owner: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {
+        self.direct.owner_now(owner).await
+    }
 }

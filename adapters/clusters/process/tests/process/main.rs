@@ -13,7 +13,9 @@ use evenkeel_core::{
     output::{Cause, Notice},
     plan::Unmet,
 };
-use evenkeel_port::{Cluster, Lease, LeaseError, LeaseRequest, LeaseSpec, template::PodTemplate};
+use evenkeel_port::{
+    Cluster, Inspect as _, Lease, LeaseError, LeaseRequest, LeaseSpec, template::PodTemplate,
+};
 use evenkeel_process::ProcessCluster;
 use evenkeel_runtime::{Event, Fleet, Running};
 use jiff::Timestamp;

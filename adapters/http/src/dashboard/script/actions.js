@@ -44,7 +44,7 @@ function confirmAction(question, consequence, verb) {
 
 async function suspend() {
   const { fleet } = latest;
-  const count = pluralize(sumOf(fleet, "counting"), "executor");
+  const count = pluralize(sumOf(fleet, "current"), "executor");
   if (await confirmAction(`Suspend ${fleet.fleet}?`, `Its ${count} will be released, and none will be created until you unsuspend the fleet.`, "Suspend")) {
     await sendAction("The fleet is suspended: its executors are being released.", "/v1/fleet/suspension", "PUT", { suspended: true });
   }

@@ -19,7 +19,7 @@ function extend(line, point) {
 
 function addToLines(fleet) {
   for (const [name, group] of Object.entries(fleet.groups)) {
-    extend(lineOf(name), [fleet.now, group.target, group.counting, group.serving]);
+    extend(lineOf(name), [fleet.now, group.desired, group.current, group.ready]);
   }
 }
 

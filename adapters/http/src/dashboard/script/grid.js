@@ -29,7 +29,7 @@ const stateOf = (executor) => ({
 
 function updateExecutors(all) {
   // Without an engine, no executor registers, and every running executor counts as ready.
-  latest.engine = all.some((executor) => executor.registered) || sumOf(latest.fleet, "serving") === 0;
+  latest.engine = all.some((executor) => executor.registered) || sumOf(latest.fleet, "ready") === 0;
   executorsById.clear();
   for (const executor of all) executorsById.set(executor.id, executor);
   const addedByGroup = new Map();

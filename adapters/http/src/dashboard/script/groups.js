@@ -41,12 +41,12 @@ function createRow(name) {
 
 // Highlights the Scale button while a typed target has not been submitted. Polling does not overwrite such a draft.
 function showDraft(row) {
-  const differs = row.target.value !== String(latest.fleet.groups[row.name]?.target);
+  const differs = row.target.value !== String(latest.fleet.groups[row.name]?.desired);
   row.scale.classList.toggle("primary", row.isDraft === true && differs);
 }
 
 async function scale(row, target) {
-  const before = latest.fleet.groups[row.name]?.target;
+  const before = latest.fleet.groups[row.name]?.desired;
   const [now, then] = [before ?? 0, target].map((count) => pluralize(count, "executor"));
   if (target >= 100 && target >= 5 * (before ?? 0) && !(await confirmAction(`Scale ${row.name} to ${then}?`, `The current target is ${now}. The new executors are created immediately.`, "Scale"))) return;
   const done = await sendAction(`Scaled ${row.name} from ${before?.toLocaleString("en")} to ${target.toLocaleString("en")}.`, `/v1/groups/${encodeURIComponent(row.name)}`, "PUT", { target });
@@ -54,7 +54,7 @@ async function scale(row, target) {
 }
 
 async function roll(name) {
-  const count = latest.fleet.groups[name]?.counting ?? 0;
+  const count = latest.fleet.groups[name]?.current ?? 0;
   if (count > 1 && !(await confirmAction(`Replace all ${pluralize(count, "executor")} of ${name}?`, "Executors are replaced gradually. Each is released once its replacement is healthy.", "Roll"))) return;
   await sendAction(`Started a rollout of ${name}.`, `/v1/groups/${encodeURIComponent(name)}/roll`, "POST");
 }
@@ -78,15 +78,15 @@ function statusNotes(group) {
 function showGroup(row) {
   const group = latest.fleet.groups[row.name];
   if (!group) return;
-  const text = [createElement("strong", {}, group.counting.toLocaleString("en")), ` of ${group.target.toLocaleString("en")}`];
-  if (group.serving !== group.counting) text.push(createElement("span", { class: "soft" }, `${group.serving.toLocaleString("en")} ready`));
+  const text = [createElement("strong", {}, group.current.toLocaleString("en")), ` of ${group.desired.toLocaleString("en")}`];
+  if (group.ready !== group.current) text.push(createElement("span", { class: "soft" }, `${group.ready.toLocaleString("en")} ready`));
   update(row.count, ...text);
-  row.element.dataset.off = String(group.counting !== group.target);
+  row.element.dataset.off = String(group.current !== group.desired);
   const why = statusNotes(group);
   update(row.why, ...(why.length > 0 ? why.map((part) => createElement("span", {}, part)) : ["converged"]));
-  if (!row.isDraft && document.activeElement !== row.target) row.target.value = group.target;
+  if (!row.isDraft && document.activeElement !== row.target) row.target.value = group.desired;
   showDraft(row);
-  row.canvas.setAttribute("aria-label", `${row.name} over time; now ${group.counting} of ${group.target}`);
+  row.canvas.setAttribute("aria-label", `${row.name} over time; now ${group.current} of ${group.desired}`);
 }
 
 function showGroups() {

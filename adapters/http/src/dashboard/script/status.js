@@ -38,7 +38,7 @@ const isFailure = ({ notice, cause }) => notice === "lost" && CAUSES[causeOf(cau
 const RECENT_FAILURE_WINDOW = 300000;
 function isFailing(fleet) {
   const newest = notices.findLast(({ notice }) => isFailure(notice))?.notice.at ?? -Infinity;
-  return sumOf(fleet, "failures") >= Math.max(3, sumOf(fleet, "target")) && clockNow() - newest < RECENT_FAILURE_WINDOW;
+  return sumOf(fleet, "failures") >= Math.max(3, sumOf(fleet, "desired")) && clockNow() - newest < RECENT_FAILURE_WINDOW;
 }
 
 // Summarizes the fleet's status as a headline and a sentence. `showReasons` lists the reasons with their remedies, `showFailures`
@@ -46,8 +46,8 @@ function isFailing(fleet) {
 function summarizeStatus(fleet, reasons) {
   const has = (reason) => reasons.some((entry) => entry.reason === reason);
   const groups = Object.values(fleet.groups);
-  const target = sumOf(fleet, "target");
-  const counting = sumOf(fleet, "counting");
+  const target = sumOf(fleet, "desired");
+  const counting = sumOf(fleet, "current");
   const off = Object.keys(fleet.groups).map(offTargetSince).filter((since) => since !== null);
   const offTargetFor = off.length > 0 ? clockNow() - Math.min(...off) : 0;
   const since = offTargetFor >= 1000 ? ` for ${formatDuration(offTargetFor)}` : "";
@@ -68,11 +68,11 @@ function summarizeStatus(fleet, reasons) {
   if (fleet.at_target) return { status: "well", sign: "✓", headline: "At target.", text: target === 0 ? "No executors are desired." : `${pluralize(counting, "executor")} in ${pluralize(groups.length, "group")}.` };
   if (isBlocked) return { status: "broken", sign: "✕", headline: `Not at target${since}.`, text: `${count}.`, showReasons: true, showFailures };
   const queued = groups.reduce((sum, group) => sum + (group.queued ?? 0), 0);
-  if (queued > 0 && sumOf(fleet, "serving") + queued >= target) return { status: "converging", sign: "…", headline: "Queued.", text: `${pluralize(queued, "executor")} of ${target.toLocaleString("en")} waiting for admission by the queue.`, showReasons: true };
+  if (queued > 0 && sumOf(fleet, "ready") + queued >= target) return { status: "converging", sign: "…", headline: "Queued.", text: `${pluralize(queued, "executor")} of ${target.toLocaleString("en")} waiting for admission by the queue.`, showReasons: true };
   if (offTargetFor > OFF_TARGET_WARNING_DELAY) return { status: "differs", sign: "!", headline: `Not at target${since}.`, text: `${count}.`, showReasons: true };
   // The cluster reports why executors are blocked. Such problems rarely clear without help.
   if (reasons.some(({ messages }) => messages.length > 0)) return { status: "differs", sign: "!", headline: "Blocked.", text: `${count}.`, showReasons: true };
-  const serving = `${sumOf(fleet, "serving").toLocaleString("en")} of ${pluralize(target, "executor")} ready`;
+  const serving = `${sumOf(fleet, "ready").toLocaleString("en")} of ${pluralize(target, "executor")} ready`;
   return { status: "converging", sign: "…", headline: "Converging.", text: `${counting < target ? count : serving}; no action needed.` };
 }
 

@@ -1,7 +1,21 @@
-//! The hook through which a simulated cluster sees what a fleet's runtime does, to check it.
+//! The hooks through which a simulated cluster controls and checks a fleet's runtime.
 
 use evenkeel_core::{ActionId, Controller, Output, Time, input::Shutdown, observed::Input};
-use std::io::Write;
+use jiff::Timestamp;
+use std::{io::Write, sync::Arc};
+
+/// Makes a fleet on a simulated [`Cluster`](crate::Cluster) deterministic and observable. It serves
+/// the crate `evenkeel-testing`, and is not a stable API.
+pub trait Simulated: Send + Sync {
+    /// Returns the time for the timestamps that a fleet stores.
+    fn wall_clock(&self) -> Timestamp;
+
+    /// Returns the name under which the driver holds the Lease, instead of its process id.
+    fn driver_name(&self) -> String;
+
+    /// Returns an observer for a fleet that is about to start.
+    fn observer(&self) -> Arc<dyn Observer>;
+}
 
 /// Observes one run of one fleet's runtime.
 pub trait Observer: Send + Sync {
@@ -23,7 +37,7 @@ pub enum Step<'a> {
     Input(&'a Controller, Time, &'a Input),
     /// The controller has handled the input, and the runtime is about to execute its outputs.
     Outputs(&'a Controller, Time, &'a [Output]),
-    /// The next call of `Cluster::submit` sends the request for this action.
+    /// The current task is about to submit the request for this action.
     Sending(Time, ActionId),
     /// The engine has dropped the fleet, which shuts down in this mode unless a shutdown has begun.
     Dropped(Shutdown),

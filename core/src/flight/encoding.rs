@@ -1,23 +1,85 @@
-//! How the types in [`input`](crate::input) carry the values that they have no field for. Flight
-//! records use the same encodings, so they are stable formats, not text for people.
+//! How flight records store the inputs that their format has no field for. These encodings are
+//! stable formats, not text for people.
 //!
-//! | value | carried in |
+//! | value | stored in |
 //! | --- | --- |
-//! | [`Denial`] | the message of [`Refusal::NotPermitted`] |
+//! | [`Denial`] | the message of [`StoredRefusal::NotPermitted`] |
 //! | [`ClusterMetric`] | an [`EngineReport::Metric`] with a reserved name |
 //! | [`WorkReport`] | an [`EngineReport::Metric`] with a reserved name |
-//! | [`PodFlag`] | an entry of [`PodView::waiting`] |
+//! | [`Conditions`] | the list of a pod's waiting reasons |
 
 use crate::{
-    input::{EngineReport, PodView, Refusal},
-    observed::{ClusterMetric, Conditions, Denial, Load, Report, Source, WorkReport, ZoneId},
+    input::{EngineReport, Failure},
+    observed::{
+        ClusterMetric, Conditions, Denial, Load, Refusal, Report, Source, WorkReport, ZoneId,
+    },
     types::{ExecutorId, Name},
     work::WorkState,
 };
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Precedes [`Refusal::NO_OWNER`], which programs expect at the end of that refusal.
+const ZONE: &str = "cluster/zone";
+const PULLING: &str = "cluster/pulling";
+const DISK_LIMIT: &str = "cluster/disk_limit";
+
+/// Ends the message of a refusal because the executors' owner no longer exists.
+const NO_OWNER: &str = "any more to own new executors";
+/// Precedes [`NO_OWNER`] in a message that has a tag.
 const NO_OWNER_LEAD_IN: &str = "; nothing exists ";
+
+/// A [`Refusal`] as flight records store it.
+#[derive(Serialize, Deserialize)]
+#[serde(rename = "Refusal")]
+pub(crate) enum StoredRefusal {
+    NotSent(Failure),
+    TooLate,
+    Throttled { retry_after_ms: Option<u64> },
+    Quota(Name),
+    QuotaRace,
+    NotPermitted(Name),
+    Forbidden(Name),
+    Invalid(Name),
+    NamespaceGone,
+    Unauthorized,
+}
+
+impl From<Refusal> for StoredRefusal {
+    fn from(refusal: Refusal) -> Self {
+        match refusal {
+            Refusal::NotSent(error) => Self::NotSent(error.failure),
+            Refusal::TooLate => Self::TooLate,
+            Refusal::Throttled { retry_after_ms } => Self::Throttled { retry_after_ms },
+            Refusal::Quota(message) => Self::Quota(message),
+            Refusal::QuotaRace => Self::QuotaRace,
+            Refusal::NotPermitted(denial, message) => Self::NotPermitted(denial.encode(&message)),
+            Refusal::Forbidden(message) => Self::Forbidden(message),
+            Refusal::Invalid(message) => Self::Invalid(message),
+            Refusal::NamespaceGone => Self::NamespaceGone,
+            Refusal::Unauthorized => Self::Unauthorized,
+        }
+    }
+}
+
+impl From<StoredRefusal> for Refusal {
+    fn from(stored: StoredRefusal) -> Self {
+        match stored {
+            StoredRefusal::NotSent(failure) => Self::NotSent(failure.into()),
+            StoredRefusal::TooLate => Self::TooLate,
+            StoredRefusal::Throttled { retry_after_ms } => Self::Throttled { retry_after_ms },
+            StoredRefusal::Quota(message) => Self::Quota(message),
+            StoredRefusal::QuotaRace => Self::QuotaRace,
+            StoredRefusal::NotPermitted(encoded) => {
+                let (denial, message) = Denial::decode(&encoded);
+                Self::NotPermitted(denial, message.into())
+            }
+            StoredRefusal::Forbidden(message) => Self::Forbidden(message),
+            StoredRefusal::Invalid(message) => Self::Invalid(message),
+            StoredRefusal::NamespaceGone => Self::NamespaceGone,
+            StoredRefusal::Unauthorized => Self::Unauthorized,
+        }
+    }
+}
 
 impl Denial {
     const ALL: [Self; 8] = [
@@ -31,19 +93,15 @@ impl Denial {
         Self::NoCapacity,
     ];
 
-    /// Returns an [`input::Refusal`](Refusal) with this cause and any `message`.
-    /// [`Refusal::denial`] returns both.
-    #[must_use]
-    pub fn refusal(self, message: &str) -> Refusal {
+    /// Returns a message from which [`decode`](Self::decode) recovers this cause and `message`.
+    fn encode(self, message: &str) -> Name {
         let tag = self.tag();
-        Refusal::NotPermitted(match self {
-            Self::OwnerMissing => {
-                format!("{tag}{message}{NO_OWNER_LEAD_IN}{}", Refusal::NO_OWNER).into()
-            }
+        match self {
+            Self::OwnerMissing => format!("{tag}{message}{NO_OWNER_LEAD_IN}{NO_OWNER}").into(),
             // The server's own messages are stored verbatim if they imply the cause.
             _ if Self::decode(message) == (self, message) => message.into(),
             _ => format!("{tag}{message}").into(),
-        })
+        }
     }
 
     /// Returns the prefix that identifies this cause in an encoded message.
@@ -61,23 +119,22 @@ impl Denial {
     }
 
     /// Splits an encoded message into its cause and the text for people.
-    pub(crate) fn decode(encoded: &str) -> (Self, &str) {
+    fn decode(encoded: &str) -> (Self, &str) {
         for denial in Self::ALL {
             if let Some(message) = encoded.strip_prefix(denial.tag()) {
                 let without_suffix = message
-                    .strip_suffix(Refusal::NO_OWNER)
+                    .strip_suffix(NO_OWNER)
                     .and_then(|message| message.strip_suffix(NO_OWNER_LEAD_IN));
                 return (denial, without_suffix.unwrap_or(message));
             }
         }
-        // A message without a tag comes from the server, from an older flight record, or from an
-        // adapter that constructs the refusal itself.
+        // A message without a tag comes from the server, or from an older flight record.
         let contains = |fragment: &&str| encoded.contains(fragment);
         let denial = if encoded.contains("webhook \"") {
             Self::WebhookFailing
-        } else if encoded.ends_with(Refusal::NO_OWNER) {
+        } else if encoded.ends_with(NO_OWNER) {
             Self::OwnerMissing
-        } else if Refusal::IN_TROUBLE.iter().any(contains) {
+        } else if Refusal::SERVER_NOT_READY.iter().any(contains) {
             Self::ServerNotReady
         } else {
             Self::Permission
@@ -87,16 +144,12 @@ impl Denial {
 }
 
 impl ClusterMetric {
-    /// Returns this value for `executor` as an [`input::Input`](crate::input::Input) carries it.
-    #[must_use]
-    pub fn report(self, executor: ExecutorId) -> EngineReport {
+    /// Returns this value for `executor` as flight records store it.
+    fn report(self, executor: ExecutorId) -> EngineReport {
         let (name, value) = match self {
-            Self::Zone(zone) => (EngineReport::ZONE, zone.0),
-            Self::Pulling(pulling) => (EngineReport::PULLING, pulling.into()),
-            Self::DiskLimit(bytes) => (
-                EngineReport::DISK_LIMIT,
-                bytes.try_into().unwrap_or(i64::MAX),
-            ),
+            Self::Zone(zone) => (ZONE, zone.0),
+            Self::Pulling(pulling) => (PULLING, pulling.into()),
+            Self::DiskLimit(bytes) => (DISK_LIMIT, bytes.try_into().unwrap_or(i64::MAX)),
         };
         EngineReport::Metric {
             executor,
@@ -108,9 +161,9 @@ impl ClusterMetric {
     /// Decodes a metric. Returns `None` for the engine's own metrics.
     pub(crate) fn decode(name: &str, value: i64) -> Option<Self> {
         match name {
-            EngineReport::ZONE => Some(Self::Zone(ZoneId(value))),
-            EngineReport::PULLING => Some(Self::Pulling(value != 0)),
-            EngineReport::DISK_LIMIT => value.try_into().ok().map(Self::DiskLimit),
+            ZONE => Some(Self::Zone(ZoneId(value))),
+            PULLING => Some(Self::Pulling(value != 0)),
+            DISK_LIMIT => value.try_into().ok().map(Self::DiskLimit),
             _ => None,
         }
     }
@@ -121,9 +174,8 @@ impl WorkReport {
     /// source but the pod. Its value is the sequence number, or -1.
     const PREFIX: &str = "cluster/work/";
 
-    /// Returns this report as an [`input::Input`](crate::input::Input) carries it.
-    #[must_use]
-    pub fn encode(self) -> EngineReport {
+    /// Returns this report as flight records store it.
+    fn encode(self) -> EngineReport {
         let signed = |sequence: u64| sequence.try_into().unwrap_or(i64::MAX);
         let source = match self.source {
             Source::Pod => String::new(),
@@ -141,8 +193,7 @@ impl WorkReport {
     }
 
     /// Decodes an engine report. Returns `None` if it does not carry a worker's report.
-    #[must_use]
-    pub fn decode(report: &EngineReport) -> Option<Self> {
+    fn decode(report: &EngineReport) -> Option<Self> {
         let EngineReport::Metric {
             executor,
             name,
@@ -168,75 +219,26 @@ impl WorkReport {
     }
 }
 
-/// A condition of a pod that an adapter derives from its status. Test it with [`PodView::has`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum PodFlag {
-    /// An image is being pulled, and the container needs nothing else (GROW-6).
-    Pulling,
-    /// Some nodes have capacity for the pod, but its claim's volume cannot be attached to them
-    /// (CLAIM).
-    VolumeNodeConflict,
-    /// The pod is unscheduled, and was created with an affinity that excludes failing nodes
-    /// (GROW-7).
-    NodesExcluded,
-    /// A scheduling gate holds the pod until it is admitted, as in a Kueue queue (GROW-6).
-    Queued,
-    /// The fleet created this pod, but its labels do not identify the executor (SEE-4). An adapter
-    /// sets this only in the outcome of a create, which is then [`Outcome::Exists`] even if the
-    /// create succeeded, because `Done` cannot carry a pod.
-    ///
-    /// [`Outcome::Exists`]: crate::input::Outcome::Exists
-    LabelsChanged,
-}
-
-impl PodFlag {
-    /// Returns the entry of [`PodView::waiting`] that sets this flag.
-    #[must_use]
-    pub fn entry(self) -> Name {
-        self.encoding().into()
-    }
-
-    /// Returns the flag's encoding, which no kubelet uses as a waiting reason.
-    const fn encoding(self) -> &'static str {
-        match self {
-            Self::Pulling => PodView::PULLING,
-            Self::VolumeNodeConflict => PodView::VOLUME_ELSEWHERE,
-            Self::NodesExcluded => PodView::NODES_LEFT_OUT,
-            Self::Queued => PodView::QUEUED,
-            Self::LabelsChanged => "LabelsChanged",
-        }
-    }
-}
-
-impl PodView {
-    /// Returns whether `flag` is set for this pod.
-    #[must_use]
-    pub fn has(&self, flag: PodFlag) -> bool {
-        self.waiting.iter().any(|entry| **entry == *flag.encoding())
-    }
-}
-
 impl Conditions {
-    /// Returns each flag with its field, in the order in which they are encoded.
-    fn flags(&mut self) -> [(PodFlag, &mut bool); 5] {
+    /// Returns each flag with its entry, which no kubelet uses as a waiting reason. They are
+    /// stored in this order.
+    fn flags(&mut self) -> [(&'static str, &mut bool); 5] {
         [
-            (PodFlag::Pulling, &mut self.pulling),
-            (PodFlag::Queued, &mut self.queued),
-            (PodFlag::VolumeNodeConflict, &mut self.volume_node_conflict),
-            (PodFlag::NodesExcluded, &mut self.nodes_excluded),
-            (PodFlag::LabelsChanged, &mut self.labels_changed),
+            ("Pulling", &mut self.pulling),
+            ("Queued", &mut self.queued),
+            ("VolumeElsewhere", &mut self.volume_node_conflict),
+            ("NodesLeftOut", &mut self.nodes_excluded),
+            ("LabelsChanged", &mut self.labels_changed),
         ]
     }
 }
 
-/// Decodes [`input::PodView::waiting`](PodView::waiting).
 impl From<Vec<Name>> for Conditions {
     fn from(mut entries: Vec<Name>) -> Self {
         let mut conditions = Self::default();
         entries.retain(|entry| {
             let mut flags = conditions.flags().into_iter();
-            let flag = flags.find(|(flag, _)| **entry == *flag.encoding());
+            let flag = flags.find(|(flag, _)| **entry == **flag);
             flag.map(|(_, is_set)| *is_set = true).is_none()
         });
         conditions.waiting = entries;
@@ -244,7 +246,6 @@ impl From<Vec<Name>> for Conditions {
     }
 }
 
-/// Encodes [`input::PodView::waiting`](PodView::waiting).
 impl From<Conditions> for Vec<Name> {
     fn from(mut conditions: Conditions) -> Self {
         let mut entries = std::mem::take(&mut conditions.waiting);
@@ -252,7 +253,7 @@ impl From<Conditions> for Vec<Name> {
             .flags()
             .into_iter()
             .filter(|(_, is_set)| **is_set);
-        entries.extend(set.map(|(flag, _)| flag.entry()));
+        entries.extend(set.map(|(flag, _)| flag.into()));
         entries
     }
 }
@@ -287,5 +288,5 @@ impl From<Report> for EngineReport {
 
 /// Returns the disk limit that a snapshot in an older flight record stores among the metrics.
 pub(crate) fn stored_disk_limit(metrics: &BTreeMap<Name, i64>) -> Option<u64> {
-    (*metrics.get(EngineReport::DISK_LIMIT)?).try_into().ok()
+    (*metrics.get(DISK_LIMIT)?).try_into().ok()
 }

@@ -4,13 +4,13 @@
 //! encoding (the `evenkeel` crate writes JSON). The core never sees pod templates, so a record
 //! contains no secrets.
 
-pub use crate::compat::Step;
+pub(crate) mod encoding;
+pub(crate) mod rules;
 
 use crate::{
     config::{Config, GroupConfig},
     controller::Controller,
-    input::Input,
-    observed,
+    observed::Input,
     output::Output,
     types::{Group, Name, Time},
 };
@@ -57,7 +57,7 @@ pub struct Entry {
     /// The time of the input.
     pub at: Time,
     /// The input that the controller handled.
-    pub input: observed::Input,
+    pub input: Input,
     /// The outputs that the controller produced.
     pub outputs: Vec<Output>,
 }
@@ -65,7 +65,7 @@ pub struct Entry {
 impl Entry {
     /// Creates an entry.
     #[must_use]
-    pub fn new(at: Time, input: observed::Input, outputs: Vec<Output>) -> Self {
+    pub fn new(at: Time, input: Input, outputs: Vec<Output>) -> Self {
         Self { at, input, outputs }
     }
 }
@@ -126,7 +126,7 @@ impl Replay {
             step: self.steps,
             at: step.at.0,
             output: output + 1,
-            input: Box::new(step.input.clone().into()),
+            input: Box::new(step.input.clone()),
             recorded: step.outputs.get(output).cloned().map(Box::new),
             replayed: replayed.get(output).cloned().map(Box::new),
         })
