@@ -170,21 +170,17 @@ async fn idle_fleet_suspends_until_scaled_and_reports_cost() {
     run_engine_until(&mut running, 2).await;
     run_engine_until(&mut running, 0).await;
     assert_eq!(cluster.world(|world| world.pods().count()), 0);
-    let reasons = running
-        .handle
-        .reasons()
-        .await
-        .expect("the fleet is running");
-    let message = &reasons["a"][&Unmet::Suspended][0].says;
+    let status = running.handle.fleet_status().await;
+    let message = &status.groups["a"].unmet[&Unmet::Suspended].says[0].says;
     assert!(message.contains("max_idle"), "{message}");
-    let (spent, _, until_then) = running.handle.spent().await.expect("the fleet is running");
-    let (seconds, cost) = (spent["a"].time.0 / 1000, spent["a"].cost);
+    let spent = status.groups["a"].spent.expect("the group has a price");
+    let (seconds, cost) = (spent.executor_seconds, spent.cost);
     assert!((3600..3700).contains(&seconds), "{seconds}");
     assert!(
-        cost.is_some_and(|cost| (500_000..515_000).contains(&cost)),
+        cost.is_some_and(|cost| (0.5..0.515).contains(&cost)),
         "{cost:?}"
     );
-    assert_eq!(until_then, None);
+    assert_eq!(status.spent.map(|total| total.until), Some(None));
     running.handle.scale("a", 3).expect("the fleet is running");
     run_engine_until(&mut running, 3).await;
 }

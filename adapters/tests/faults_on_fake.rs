@@ -29,8 +29,8 @@ async fn a_webhook_that_fails_for_an_hour_holds_one_group() {
     let gpu = &status.groups["gpu"];
     assert_eq!(gpu.short_for(Unmet::NotPermitted), 20, "{gpu:?}");
     assert_eq!((gpu.failures, status.findings.len()), (0, 0));
-    let reasons = fleet.handle.reasons().await.expect("the fleet is running");
-    let message = &reasons["gpu"][&Unmet::NotPermitted][0].says;
+    let status = fleet.handle.fleet_status().await;
+    let message = &status.groups["gpu"].unmet[&Unmet::NotPermitted].says[0].says;
     assert!(message.contains("failed calling webhook"), "{message}");
     let name = cluster.world(|world| {
         let name = world.pods().next().expect("one").metadata.name.clone();

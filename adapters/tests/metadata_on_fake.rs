@@ -8,8 +8,8 @@ use evenkeel::{
     core::{
         Config,
         config::Claims,
-        details::{Problem, Reason},
         input::Failure,
+        plan::{Problem, Reason},
     },
     fake::FakeCluster,
     port::{Cluster, Ownership, Wrapper, async_trait},
@@ -50,9 +50,9 @@ async fn objects_with_replaced_labels_do_not_accumulate() {
         assert!(
             fleet
                 .handle
-                .details()
+                .status()
                 .borrow()
-                .has("a", Reason::LabelsChanged)
+                .has_reason("a", Reason::LabelsChanged)
         );
         let creates = cluster.world(|world| world.calls("demo")["create"]);
         assert!(creates < 80, "{creates} creates in an hour");
@@ -133,7 +133,7 @@ async fn dropped_owner_is_restored() {
     *cluster.owner.lock().expect("no panic") = Err(Failure::Forbidden);
     cluster.fake.world(|world| world.drop_owners());
     sleep(Duration::from_secs(20)).await;
-    let problems = || Vec::from_iter(fleet.handle.details().borrow().problems.clone());
+    let problems = || Vec::from_iter(fleet.handle.status().borrow().problems.clone());
     assert_eq!(
         problems(),
         [Problem::OwnerNotSet {

@@ -55,11 +55,7 @@ async fn node_with_repeated_failures_is_excluded() {
         warning.contains("is temporarily excluded for new executors"),
         "{warning}"
     );
-    let excluded = fleet
-        .handle
-        .excluded_nodes()
-        .await
-        .expect("the fleet is running");
+    let excluded = fleet.handle.fleet_status().await.nodes_left_out;
     assert_eq!(excluded.keys().collect::<Vec<_>>(), [&BAD.into()]);
     cluster.world(|world| {
         let node_of = |pod: &evenkeel::api::pod::Pod| pod.spec.node_name.clone();
@@ -77,11 +73,7 @@ async fn node_with_repeated_failures_is_excluded() {
         .handle
         .configure(config)
         .expect("the fleet is running");
-    let excluded = fleet
-        .handle
-        .excluded_nodes()
-        .await
-        .expect("the fleet is running");
+    let excluded = fleet.handle.fleet_status().await.nodes_left_out;
     assert!(excluded.is_empty(), "node avoidance is disabled");
 }
 
@@ -107,10 +99,7 @@ async fn excluded_node_is_used_if_no_other_has_room() {
             failures += 1;
         }
     }
-    let excluded = async || {
-        let nodes = fleet.handle.excluded_nodes().await;
-        nodes.expect("the fleet is running").len()
-    };
+    let excluded = async || fleet.handle.fleet_status().await.nodes_left_out.len();
     sleep(Duration::from_secs(3)).await;
     assert_eq!(excluded().await, 1);
     sleep(Duration::from_secs(10)).await;

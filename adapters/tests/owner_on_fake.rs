@@ -111,7 +111,7 @@ async fn no_executors_are_created_without_owner() {
     let reasons = &view.groups["a"].reasons;
     assert_eq!(
         (reasons[0].reason, reasons[0].executors),
-        (evenkeel::core::details::Reason::OwnerMissing, 3)
+        (evenkeel::core::plan::Reason::OwnerMissing, 3)
     );
     let message = "the executors' owner, Deployment \"app\", does not exist";
     assert_eq!(view.problems[0].message, message);

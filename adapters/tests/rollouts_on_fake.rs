@@ -3,7 +3,7 @@
 use crate::on_fake::{at_target, healthy_cluster, no_engine, template_of};
 use evenkeel::{
     Fleet, PodTemplate, Running,
-    core::details::Reason,
+    core::plan::Reason,
     fake::{FakeCluster, Quota, World, WorldConfig},
     runtime::GroupSpec,
 };
@@ -43,8 +43,8 @@ fn running_images(cluster: &FakeCluster) -> Vec<String> {
 }
 
 fn is_stalled(fleet: &Running) -> bool {
-    let details = fleet.handle.details();
-    details.borrow().has("a", Reason::RolloutStalled)
+    let status = fleet.handle.status();
+    status.borrow().has_reason("a", Reason::RolloutStalled)
 }
 
 #[tokio::test(start_paused = true)]

@@ -13,7 +13,11 @@ async fn builder_rejects_an_unusable_value_with_the_message_of_the_file() {
             .config(config.clone())
             .start(Arc::new(healthy_cluster()));
         let error = started.expect_err(field);
-        assert_eq!(error.invalid_config(), config.validate().err().as_ref());
+        let expected = config.validate().expect_err("an invalid config");
+        assert!(
+            matches!(&error, evenkeel::StartError::Config(error) if *error == expected),
+            "{error:?}"
+        );
         let error = error.to_string();
         let message = error.strip_prefix(field).expect(&error);
         let parsed = Definition::parse(&format!("fleet: demo\n{keys}"), "fleet.yaml");

@@ -33,8 +33,8 @@ async fn assert_pending(fleet: &mut Running, cluster: &FakeCluster, expected: &s
         let mut names = world.pods().map(|pod| pod.metadata.name.as_str());
         assert!(names.all(|name| ["1", "2", "3"].contains(&&name[name.len() - 1..])));
     });
-    let reasons = fleet.handle.reasons().await.expect("the fleet is running");
-    let reported = &reasons["a"][&Unmet::WaitingForSchedule];
+    let status = fleet.handle.fleet_status().await;
+    let reported = &status.groups["a"].unmet[&Unmet::WaitingForSchedule].says;
     assert_eq!(reported.len(), 1, "{reported:?}");
     assert_eq!((reported[0].executors, &*reported[0].says), (3, expected));
 }
@@ -151,7 +151,7 @@ async fn short_lived_workers_are_recreated_with_backoff() {
     );
     let status = fleet.handle.status().borrow().clone();
     assert_eq!(status.groups["a"].failures, 0);
-    let reasons = fleet.handle.reasons().await.expect("the fleet is running");
-    let reported = &reasons["a"][&Unmet::BackingOff][0].says;
+    let status = fleet.handle.fleet_status().await;
+    let reported = &status.groups["a"].unmet[&Unmet::BackingOff].says[0].says;
     assert_eq!(reported, "exited with code 0 within 60s (short_life)");
 }

@@ -16,7 +16,6 @@
 
 use crate::{
     config::{Config, GroupConfig},
-    details::Details,
     input::{Checkpoint, LeaseResult},
     observed::Input,
     output::Output,
@@ -49,8 +48,6 @@ pub struct Controller {
     #[serde(rename = "ending")]
     pub(crate) shutdown: ShutdownState,
     status: Arc<Status>,
-    #[serde(default)]
-    details: Arc<Details>,
     /// Number of queued executors per group when the status was last emitted.
     #[serde(default)]
     queued: BTreeMap<Group, u64>,
@@ -78,7 +75,6 @@ impl Controller {
             lease: LeaseScheduler::default(),
             shutdown: ShutdownState::default(),
             status: Arc::default(),
-            details: Arc::default(),
             queued: BTreeMap::new(),
             wake: None,
             outputs: VecDeque::new(),
@@ -103,13 +99,7 @@ impl Controller {
         let plan = loop {
             passes += 1;
             let last = passes > MAX_PASSES;
-            let plan = plan(
-                &self.snapshot,
-                &self.desired,
-                &self.config,
-                last,
-                &mut self.details,
-            );
+            let plan = plan(&self.snapshot, &self.desired, &self.config, last);
             if last || plan.is_settled() {
                 break plan;
             }
@@ -180,17 +170,11 @@ impl Controller {
         &self.config
     }
 
-    /// Returns the fleet's latest status.
+    /// Returns the fleet's latest status. A change of its precise reasons alone emits no
+    /// [`Output::Status`].
     #[must_use]
     pub fn status(&self) -> &Arc<Status> {
         &self.status
-    }
-
-    /// Returns the details of the latest status. They can change with any input, even if no
-    /// [`Output::Status`] is emitted.
-    #[must_use]
-    pub fn details(&self) -> &Arc<Details> {
-        &self.details
     }
 
     /// Updates the list, watch and lease scheduling from an input.
@@ -244,17 +228,20 @@ impl Controller {
             groups: plan.groups,
             findings: plan.findings,
             at_target,
+            ..Status::default()
         };
         // Also emit a status when only the queued counts change, because consumers read
         // [`Snapshot::queued`] on each status.
         let known = self.queued.iter().map(|(group, count)| (group, *count));
-        if *self.status != status || !self.snapshot.queued().eq(known) {
+        if !self.status.eq_ignoring_reasons(&status) || !self.snapshot.queued().eq(known) {
             let queued = self.snapshot.queued();
             self.queued = queued
                 .map(|(group, count)| (group.clone(), count))
                 .collect();
             self.status = Arc::new(status);
             self.outputs.push_back(Output::Status(self.status.clone()));
+        } else if *self.status != status {
+            self.status = Arc::new(status);
         }
     }
 

@@ -71,6 +71,7 @@ pub enum Shutdown {
 
 /// A report from the engine about one executor.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
 pub enum EngineReport {
     /// The executor has registered with the engine.
     Registered(ExecutorId),
@@ -374,6 +375,7 @@ pub enum ContainerView {
 #[derive(
     Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, thiserror::Error,
 )]
+#[non_exhaustive]
 pub enum Failure {
     /// The connection could not be established, or was lost.
     #[error("the cluster is unreachable")]

@@ -38,7 +38,6 @@
 pub mod config;
 pub mod controller;
 pub mod defaults;
-pub mod details;
 #[doc(hidden)]
 pub mod display;
 mod duration;
@@ -61,7 +60,6 @@ pub mod work;
 
 pub use config::Config;
 pub use controller::Controller;
-pub use details::Details;
 pub use observed::Input;
 pub use output::Output;
 pub use plan::{Plan, Status};

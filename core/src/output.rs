@@ -153,6 +153,7 @@ pub enum LeaseOperation {
 
 /// A notification for the engine.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
 pub enum Notice {
     /// An executor is running.
     Started {
@@ -214,6 +215,7 @@ pub enum Notice {
 /// [`ends::of`](crate::ends::of) gives a more specific classification.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[non_exhaustive]
 pub enum Cause {
     /// The main container exited with code 0, or the pod reached its `activeDeadlineSeconds`.
     Completed,
@@ -323,6 +325,7 @@ pub struct Evidence {
 
 /// The rule that caused a decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
 pub enum Why {
     /// The group is below its target.
     #[serde(alias = "GROW-1")]

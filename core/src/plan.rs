@@ -1,6 +1,6 @@
 //! The result of a reconciliation: decisions, notices, the status, and when to reconcile again.
 
-pub use crate::reasons::Unmet;
+pub use crate::reasons::{Reason, Unmet};
 
 use crate::{
     input::Failure,
@@ -9,10 +9,11 @@ use crate::{
 };
 use im::OrdSet;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps to take now to move the observed state toward the desired state.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Plan {
     /// Notices for the engine, ordered by kind (lost, refuse, drain, others), then by executor id.
     pub notices: Vec<Notice>,
@@ -65,6 +66,7 @@ pub struct Decision {
 
 /// The status of a fleet.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Status {
     /// The status of each group that is desired or still has executors.
     pub groups: BTreeMap<Group, GroupStatus>,
@@ -74,10 +76,49 @@ pub struct Status {
     /// (with `engine: none`, have run for `healthy_after`), none is being removed or in excess, and
     /// no write is outstanding. A rollout also lasts until the new pods are Ready.
     pub at_target: bool,
+    /// The current problems that are not findings. The controller leaves this empty.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub problems: BTreeSet<Problem>,
+}
+
+impl Status {
+    /// Returns whether `reason` applies to `group`.
+    #[must_use]
+    pub fn has_reason(&self, group: &str, reason: Reason) -> bool {
+        let group = self.groups.get(group);
+        group.is_some_and(|group| group.reasons.contains_key(&reason))
+    }
+
+    /// Compares two statuses of a controller, except for their precise reasons. Older flight records
+    /// lack those, so they can affect neither when a status is emitted nor whether a replay matches.
+    pub(crate) fn eq_ignoring_reasons(&self, other: &Self) -> bool {
+        fn groups(status: &Status) -> impl Iterator<Item = impl PartialEq> {
+            status.groups.iter().map(|(name, group)| {
+                let GroupStatus {
+                    target,
+                    counting,
+                    serving,
+                    by_class,
+                    failures,
+                    outdated,
+                    rolling,
+                    unmet,
+                    reasons: _,
+                } = group;
+                (
+                    name, target, counting, serving, by_class, failures, outdated, rolling, unmet,
+                )
+            })
+        }
+        self.at_target == other.at_target
+            && self.findings == other.findings
+            && groups(self).eq(groups(other))
+    }
 }
 
 /// The status of a group.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct GroupStatus {
     /// The desired number of executors. Shown as `desired` in output and JSON.
     pub target: u64,
@@ -96,8 +137,12 @@ pub struct GroupStatus {
     /// The number of executors being replaced by a rollout (ROLL).
     #[serde(default)]
     pub rolling: u64,
-    /// The reasons why the group has not converged, or why it would not replace an executor.
+    /// The categories of the `reasons`.
     pub unmet: BTreeMap<Unmet, Unfilled>,
+    /// The reasons why the group has not converged, or why it would not replace an executor. If the
+    /// fleet is not at its target, at least one group has a reason or is in a rollout.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub reasons: BTreeMap<Reason, Unfilled>,
 }
 
 impl GroupStatus {
@@ -110,7 +155,7 @@ impl GroupStatus {
     }
 }
 
-/// The shortfall that one [`Unmet`] reason causes.
+/// The shortfall that one reason causes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Unfilled {
     /// The number of executors affected. 0 means that none is missing yet, but a terminated
@@ -120,10 +165,10 @@ pub struct Unfilled {
     pub until: Option<Time>,
 }
 
-/// A detected problem, reported once when it is raised and once when it clears. The list is
-/// exhaustive; other problems are reported as a [`Problem`](crate::details::Problem).
+/// A detected problem, reported once when it is raised and once when it clears.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[non_exhaustive]
 pub enum Finding {
     /// A pod has the fleet's label, but invalid Evenkeel labels. It is never modified (SEE-1).
     MalformedPod(Name),
@@ -162,6 +207,26 @@ pub enum Finding {
     StrayAnswer,
     /// A later incarnation is managing this fleet (SEE-3).
     Superseded,
+}
+
+/// A problem that the runtime detects outside the controller. Unlike a [`Finding`], it causes no
+/// notice, and flight records do not contain it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Problem {
+    /// The executors' owner no longer exists (LIVE-3).
+    OwnerMissing {
+        /// The owner's kind, such as `Deployment`.
+        kind: Name,
+        /// The owner's name.
+        name: Name,
+    },
+    /// Some pods or claims have no owner, and the owner could not be added (LIVE-3).
+    OwnerNotSet {
+        /// Why reading the owner or patching an object failed.
+        why: Failure,
+    },
 }
 
 /// A memory size for which the cluster had no place (MORE).
@@ -225,6 +290,7 @@ pub enum FallbackReason {
 /// Why the controller reconciles again at a certain time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[non_exhaustive]
 pub enum WakeReason {
     /// An action is due for a retry.
     Retry,

@@ -2,15 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Defines [`Reason`] and [`Unmet`] from a table. Each row of `same` is a variant of both, and
-/// cannot change. Each row of `added` gives the [`Unmet`] that the reason is reported as, if any.
-///
-/// Programs may cast a reason to an integer, so append new rows. Serde requires `Unknown` to be the
-/// last variant, which is why the numbering skips its value.
+/// Defines [`Reason`] and [`Unmet`] from a table. Each row of `same` is a variant of both.
+/// Each row of `precise` gives the [`Unmet`] that the reason is reported as, if any.
 macro_rules! reasons {
     (
         same { $($(#[$same_doc:meta])* $same:ident,)* }
-        added { $($(#[$doc:meta])* $added:ident $(= $value:literal)? => $unmet:expr,)* }
+        precise { $($(#[$doc:meta])* $precise:ident => $unmet:expr,)* }
     ) => {
         /// The precise reason why a group has not converged. Several reasons can share one
         /// [`Unmet`], and some have none.
@@ -21,26 +18,27 @@ macro_rules! reasons {
         #[non_exhaustive]
         pub enum Reason {
             $($(#[$same_doc])* $same,)*
-            $($(#[$doc])* $added $(= $value)?,)*
+            $($(#[$doc])* $precise,)*
             /// A reason that a newer version has sent, and that this version does not know.
             #[serde(other)]
-            Unknown = 42,
+            Unknown,
         }
 
-        /// A category of reasons why a group has not converged. The list is exhaustive. Each variant
+        /// A category of reasons why a group has not converged. Each variant
         /// stands for the [`Reason`] of the same name, and for the more precise ones that
         /// [`Reason::unmet`] maps to it.
         #[derive(
             Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize
         )]
         #[serde(rename_all = "snake_case")]
+        #[non_exhaustive]
         pub enum Unmet {
             $($(#[$same_doc])* $same,)*
         }
 
         impl Reason {
             /// All reasons that this version reports.
-            pub const ALL: &[Self] = &[$(Self::$same,)* $(Self::$added,)*];
+            pub const ALL: &[Self] = &[$(Self::$same,)* $(Self::$precise,)*];
 
             /// Returns the key under which [`GroupStatus::unmet`](crate::plan::GroupStatus::unmet)
             /// lists this reason, or `None` if it is not listed there.
@@ -48,14 +46,14 @@ macro_rules! reasons {
             pub const fn unmet(self) -> Option<Unmet> {
                 match self {
                     $(Self::$same => Some(Unmet::$same),)*
-                    $(Self::$added => $unmet,)*
+                    $(Self::$precise => $unmet,)*
                     Self::Unknown => None,
                 }
             }
         }
 
         impl Unmet {
-            /// Returns the reason of the same name, for use when no details are available.
+            /// Returns the reason of the same name.
             #[must_use]
             pub const fn reason(self) -> Reason {
                 match self {
@@ -113,7 +111,7 @@ reasons! {
         /// The group has more executors than its target.
         Excess,
     }
-    added {
+    precise {
         /// The fleet is suspended because no executor had work for `max_idle` (COST).
         Idle => Some(Unmet::Suspended),
         /// The group stayed below its `minimum`, released its executors, and waits to retry (GANG).
@@ -155,7 +153,7 @@ reasons! {
         /// A write to the executor's pod is in flight, or its result has not been observed (SEE-5).
         Updating => None,
         /// The server rejects the group's pods, and the next attempt follows shortly (FAIL-3).
-        CreateRejected = 43 => Some(Unmet::BackingOff),
+        CreateRejected => Some(Unmet::BackingOff),
         /// The worker is outdated, but the rollout is paused (SERVICE).
         RolloutPaused => None,
         /// The cluster refuses the group's executors because it has no resources for them (FAIL-3).

@@ -2,7 +2,6 @@
 //! its own link step.
 
 mod costs;
-mod details;
 mod ends;
 mod harness;
 mod large;
@@ -11,6 +10,7 @@ mod manual;
 mod observed;
 mod properties;
 mod purity;
+mod reasons;
 mod reporting;
 mod scenarios;
 mod takeover;

@@ -229,9 +229,11 @@ fn rules_for_notice(notice: &Notice) -> Vec<Rule> {
             Finding::SuspiciousLoss => vec![Rule::Shrink5],
             Finding::Refused { .. } => vec![Rule::Fail3],
             Finding::TargetTooLarge(_) => vec![Rule::Grow2],
+            other => unreachable!("the simulator does not know {other:?}"),
         },
         Notice::Halted => vec![Rule::Fail1],
         Notice::Backoff { .. } => vec![Rule::Fail2],
+        other => unreachable!("the simulator does not know {other:?}"),
     }
 }
 
@@ -257,6 +259,7 @@ fn rules_for_status(status: &Status) -> Vec<Rule> {
                 | Unmet::Starting
                 | Unmet::WaitingForRegistration
                 | Unmet::Excess => return None,
+                other => unreachable!("the simulator does not know {other:?}"),
             })
         })
         .collect();
@@ -283,5 +286,6 @@ fn rule_for(reason: Why) -> Rule {
         Why::Claim => Rule::Claim,
         Why::Size => Rule::Size,
         Why::Spot => Rule::Spot,
+        other => unreachable!("the simulator does not know {other:?}"),
     }
 }

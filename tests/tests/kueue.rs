@@ -108,8 +108,8 @@ async fn a_fleet_larger_than_its_quota() {
     let engine = Engine::start(fleet, cluster);
     let mut lost = 0;
     wait_for_counts(&engine, 3, 2).await;
-    let reasons = engine.handle.reasons().await.expect("the fleet is running");
-    let reasons_text = format!("{:?}", reasons["a"]);
+    let status = engine.handle.fleet_status().await;
+    let reasons_text = format!("{:?}", status.groups["a"].unmet);
     assert!(
         reasons_text.contains("queued in `team` (Kueue)"),
         "{reasons_text}"

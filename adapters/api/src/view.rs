@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 /// Why a pod cannot be converted to a view. The API server never sends such pods, but a proxy
 /// might.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum ViewError {
     /// The pod has no name.
     #[error("the pod has no name")]

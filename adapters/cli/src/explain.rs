@@ -9,8 +9,7 @@ use crate::{
 use evenkeel::{
     core::{
         Span,
-        details::Reason,
-        plan::{Class, Unmet},
+        plan::{Class, Reason, Unmet},
     },
     status::{FleetStatus, GroupView},
 };
@@ -141,14 +140,14 @@ fn fetch_status(args: &ExplainArgs) -> Result<(FleetStatus, Api, Option<String>)
 /// Formats how many executors a group has. Executors whose create has not succeeded yet have no
 /// pod, so they are counted separately.
 fn format_counts(name: &str, group: &GroupView) -> String {
-    let (target, ready) = (group.target, group.serving);
+    let (target, ready) = (group.desired, group.ready);
     let requested = group.by_class.get(&Class::Requested).copied().unwrap_or(0);
-    let existing = group.counting.saturating_sub(requested).max(ready);
+    let existing = group.current.saturating_sub(requested).max(ready);
     let size = match existing > target {
         true => format!("{} for a target of {target}", messages::executors(existing)),
         false => format!("{existing} of {target} executors"),
     };
-    let requested = match group.counting.saturating_sub(existing) {
+    let requested = match group.current.saturating_sub(existing) {
         0 => String::new(),
         count => format!("; {count} more requested"),
     };
@@ -157,8 +156,8 @@ fn format_counts(name: &str, group: &GroupView) -> String {
 
 /// Formats the state of a group, with one line for each reason that it is not at its target.
 fn explain_group(name: &str, group: &GroupView, now: Span, history: &History) -> String {
-    let (target, reasons) = (group.target, group.all_reasons());
-    if reasons.is_empty() && group.counting == target && group.rolling == 0 {
+    let (target, reasons) = (group.desired, &group.reasons);
+    if reasons.is_empty() && group.current == target && group.rolling == 0 {
         return format!("{name} is at its target of {target}.\n");
     }
     let mut text = format_counts(name, group);
@@ -175,7 +174,7 @@ fn explain_group(name: &str, group: &GroupView, now: Span, history: &History) ->
     let mut failures_reported = false;
     // Reasons can share a key of `unmet`. The cluster's messages go with the first of them.
     let mut unreported = group.unmet.clone();
-    for unfilled in &reasons {
+    for unfilled in reasons {
         let messages = unfilled.unmet.and_then(|unmet| unreported.remove(&unmet));
         // For a cost limit, the message would only repeat the reason.
         let is_cost_limit = matches!(unfilled.reason, Reason::MaxCost | Reason::MaxExecutorHours);
@@ -251,11 +250,9 @@ mod tests {
             executors: 1,
             until: None,
         };
-        let group = GroupStatus {
-            target: 1,
-            unmet: BTreeMap::from([(Unmet::BackingOff, unfilled)]),
-            ..GroupStatus::default()
-        };
+        let mut group = GroupStatus::default();
+        group.target = 1;
+        group.unmet = BTreeMap::from([(Unmet::BackingOff, unfilled)]);
         let group = GroupView::new(&group, None);
         let text = explain_group("small", &group, Span(10_000), &history);
         let failures: Vec<_> = text.lines().skip(2).collect();
@@ -274,12 +271,10 @@ mod tests {
             executors: 2,
             until: Some(Time(42_000)),
         };
-        let mut group = GroupStatus {
-            target: 3,
-            counting: 1,
-            unmet: BTreeMap::from([(Unmet::Quota, unfilled)]),
-            ..GroupStatus::default()
-        };
+        let mut group = GroupStatus::default();
+        group.target = 3;
+        group.counting = 1;
+        group.unmet = BTreeMap::from([(Unmet::Quota, unfilled)]);
         let explain_at = |group: &GroupStatus, now| {
             explain_group(
                 "small",
@@ -304,14 +299,12 @@ mod tests {
     #[test]
     fn rollout_surge_is_not_reported_as_more_than_all() {
         let first_lines = |by_class| {
-            let group = GroupStatus {
-                target: 3,
-                counting: 4,
-                serving: 3,
-                rolling: 1,
-                by_class,
-                ..GroupStatus::default()
-            };
+            let mut group = GroupStatus::default();
+            group.target = 3;
+            group.counting = 4;
+            group.serving = 3;
+            group.rolling = 1;
+            group.by_class = by_class;
             explain_group(
                 "a",
                 &GroupView::new(&group, None),
@@ -337,12 +330,18 @@ mod tests {
         let quota = message(0, false, "exceeded quota: few");
         let command = message(5, true, "its command can't be started");
         let group = json!({
-            "target": 9, "counting": 4, "serving": 0, "by_class": {}, "failures": 0, "unmet": {
+            "desired": 9, "current": 4, "ready": 0, "by_class": {}, "failures": 0, "unmet": {
                 "starting": {"executors": 3, "until": null, "says": [pull]},
                 "waiting_for_schedule": {"executors": 1, "until": null},
                 "quota": {"executors": 5, "until": null, "says": [quota]},
                 "backing_off": {"executors": 5, "until": null, "says": [command]}}});
-        let group: GroupView = serde_json::from_value(group).expect("valid group");
+        let mut group: GroupView = serde_json::from_value(group).expect("valid group");
+        let mut status = GroupStatus::default();
+        for (unmet, view) in &group.unmet {
+            let (executors, until) = (view.executors, view.until);
+            status.unmet.insert(*unmet, Unfilled { executors, until });
+        }
+        group.reasons = GroupView::new(&status, None).reasons;
         let text = explain_group("shop", &group, Span(0), &History::default());
         let lines: Vec<_> = text.lines().skip(1).collect();
         let line = |start: &str| lines.iter().position(|line| line.starts_with(start));

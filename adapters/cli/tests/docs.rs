@@ -4,9 +4,8 @@
 use evenkeel::{
     api::labels,
     core::{
-        details::{Problem, Reason},
         output::Cause,
-        plan::{Finding, Unmet},
+        plan::{Finding, Problem, Reason, Unmet},
     },
 };
 use serde::{Serialize, de::DeserializeOwned};

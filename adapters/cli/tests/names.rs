@@ -1,9 +1,8 @@
-//! Renamed keys and fields: input with the old names means the same, and machine-readable output
-//! has both names.
+//! Renamed keys: input with the old names means the same.
 
 use crate::serving::start_serving;
 use evenkeel::file::{FileError, parse};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::{
     fs,
     io::{Read, Write},
@@ -128,31 +127,6 @@ fn the_control_api_takes_either_names() {
             && message.contains("scale_down: this key and its older name shrink are both set"),
         "{status} {message}"
     );
-    let (_, fleet) = send_request(&url, "GET /v1/fleet", "");
-    let fleet: Value = serde_json::from_str(&fleet).expect("JSON");
-    let (_, metrics) = send_request(&url, "GET /metrics", "");
-    for (old, new) in [
-        ("target", "desired"),
-        ("counting", "current"),
-        ("serving", "ready"),
-    ] {
-        let group = &fleet["groups"]["asked"];
-        assert!(!group[new].is_null() && group[new] == group[old], "{group}");
-    }
-    for (old, new) in [
-        ("executors_wanted", "executors_desired"),
-        ("executors_counting", "executors_current"),
-        ("executors_serving", "executors_ready"),
-    ] {
-        let value = |name: &str| {
-            let prefix = format!("evenkeel_{name}{{");
-            let mut lines = metrics.lines().filter(|line| line.starts_with(&prefix));
-            let line = lines.find(|line| line.contains("group=\"asked\""));
-            let line = line.unwrap_or_else(|| panic!("no {name}: {metrics}"));
-            line.rsplit(' ').next().expect("a value").to_owned()
-        };
-        assert_eq!(value(old), value(new), "{new}");
-    }
     run.kill().expect("the test owns the process");
     run.wait().expect("the process exits");
 }

@@ -129,7 +129,7 @@ impl Pool {
 
     fn target(&self) -> Value {
         let mut response = respond(self.send(OWNER, "GET /v1/fleet", &json!({}), 0));
-        response.next()["groups"]["g"]["target"].clone()
+        response.next()["groups"]["g"]["desired"].clone()
     }
 }
 

@@ -574,10 +574,9 @@ mod tests {
     }
 
     fn at_target(at_target: bool) -> Update {
-        Update::Status(Arc::new(Status {
-            at_target,
-            ..Status::default()
-        }))
+        let mut status = Status::default();
+        status.at_target = at_target;
+        Update::Status(Arc::new(status))
     }
 
     fn notice(notice: Notice) -> Update {
@@ -702,14 +701,10 @@ mod tests {
             executors: 3,
             until: None,
         };
-        let group = GroupStatus {
-            unmet: BTreeMap::from([(Unmet::NoLease, unfilled)]),
-            ..GroupStatus::default()
-        };
-        let standby = Status {
-            groups: BTreeMap::from([("small".into(), group)]),
-            ..Status::default()
-        };
+        let mut group = GroupStatus::default();
+        group.unmet = BTreeMap::from([(Unmet::NoLease, unfilled)]);
+        let mut standby = Status::default();
+        standby.groups = BTreeMap::from([("small".into(), group)]);
         let options = RunOptions {
             run_for: Some(Span::seconds(1)),
             ..default_options()
@@ -760,14 +755,10 @@ mod tests {
             (Shutdown::Delete, "waiting for 3 executors to terminate;"),
             (Shutdown::Leave, "waiting for pending cluster requests;"),
         ] {
-            let group = GroupStatus {
-                by_class: BTreeMap::from([(Class::Running, 3)]),
-                ..GroupStatus::default()
-            };
-            let status = Status {
-                groups: BTreeMap::from([("small".into(), group)]),
-                ..Status::default()
-            };
+            let mut group = GroupStatus::default();
+            group.by_class = BTreeMap::from([(Class::Running, 3)]);
+            let mut status = Status::default();
+            status.groups = BTreeMap::from([("small".into(), group)]);
             let options = RunOptions {
                 run_for: Some(Span::seconds(1)),
                 shutdown,

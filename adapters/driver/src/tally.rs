@@ -66,7 +66,7 @@ impl Tally {
                 self.so_far.findings.insert(finding.clone());
             }
             Event::Notice(Notice::Halted) => self.halted = true,
-            Event::Notice(_) | Event::Trouble(_) => {}
+            _ => {}
         }
     }
 
@@ -216,10 +216,8 @@ mod tests {
         ] {
             tally.record_event(&event);
         }
-        let at_target = Status {
-            at_target: true,
-            ..Status::default()
-        };
+        let mut at_target = Status::default();
+        at_target.at_target = true;
         tally.record_status(&at_target, Span(12_340));
         tally.record_status(&Status::default(), Span(13_000));
         tally.record_event(&Event::Notice(Notice::Halted));
@@ -227,14 +225,10 @@ mod tests {
         assert!(tally.halted);
         tally.record_status(&at_target, Span(14_000));
         assert!(tally.halted, "a target of zero does not clear the halt");
-        let group = GroupStatus {
-            target: 1,
-            ..GroupStatus::default()
-        };
-        let resumed = Status {
-            groups: [("a".into(), group)].into(),
-            ..at_target
-        };
+        let mut group = GroupStatus::default();
+        group.target = 1;
+        let mut resumed = at_target;
+        resumed.groups = [("a".into(), group)].into();
         tally.record_status(&resumed, Span(15_000));
         assert!(!tally.halted, "the fleet was resumed");
         let summary = tally.summary(true, BTreeMap::from([("create", 2)]));

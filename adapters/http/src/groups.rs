@@ -105,7 +105,7 @@ impl From<AddError> for Problem {
     fn from(error: AddError) -> Self {
         match error {
             AddError::Closed(closed) => closed.into(),
-            AddError::Group(_) => unprocessable(error.to_string()),
+            _ => unprocessable(error.to_string()),
         }
     }
 }

@@ -112,6 +112,7 @@ impl fmt::Debug for Options {
 
 /// The reason why a [`Server`] could not be started.
 #[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
 pub enum ServeError {
     /// The listener's local address could not be determined.
     #[error(transparent)]

@@ -105,7 +105,7 @@ impl NoticeBuffer {
                 notice["notice"] = "trouble".into();
                 notice
             }
-            Event::Action { .. } | Event::Answer { .. } => return,
+            _ => return,
         };
         notice["at"] = at.0.into();
         let mut recent = lock(&self.recent);

@@ -76,9 +76,7 @@ impl From<ScaleError> for Problem {
         match error {
             ScaleError::Closed(closed) => closed.into(),
             ScaleError::NoSuchGroup(_) => Self::not_found(error.to_string()),
-            ScaleError::TooLarge(_) => {
-                Self::new(StatusCode::UNPROCESSABLE_ENTITY, error.to_string())
-            }
+            _ => Self::new(StatusCode::UNPROCESSABLE_ENTITY, error.to_string()),
         }
     }
 }

@@ -18,7 +18,7 @@ use self::{
     throttle::{RECOVERED, Throttle},
 };
 use evenkeel_api::pod::OwnerReference;
-use evenkeel_core::{Details, Status, output::Notice};
+use evenkeel_core::{Status, output::Notice};
 use evenkeel_kube::{KubeCluster, events::EventWriter};
 use evenkeel_runtime::{Event, Handle};
 use std::{sync::Arc, time::Duration};
@@ -73,7 +73,6 @@ impl Reporter {
         let task = run(
             writer,
             handle.status(),
-            handle.details(),
             observations_rx,
             handle.refusals(),
             Throttle::new(pace),
@@ -128,7 +127,6 @@ impl Drop for Reporter {
 async fn run(
     mut writer: EventWriter,
     mut status: watch::Receiver<Arc<Status>>,
-    mut details: watch::Receiver<Arc<Details>>,
     mut observations: watch::Receiver<Observations>,
     refusals: impl Fn() -> Refusals,
     mut throttle: Throttle,
@@ -138,11 +136,7 @@ async fn run(
             refusals: refusals(),
             ..observations.borrow_and_update().clone()
         };
-        let problems = collect_problems(
-            &status.borrow_and_update(),
-            &details.borrow_and_update(),
-            &observed,
-        );
+        let problems = collect_problems(&status.borrow_and_update(), &observed);
         throttle.observe(Instant::now(), problems);
         for (reason, note) in throttle.take_due(Instant::now()) {
             let kind = if reason == RECOVERED {
@@ -156,7 +150,6 @@ async fn run(
         tokio::select! {
             biased;
             changed = status.changed() => if changed.is_err() { return },
-            changed = details.changed() => if changed.is_err() { return },
             changed = observations.changed() => if changed.is_err() { return },
             () = sleep_until(wake.unwrap_or_else(Instant::now)), if wake.is_some() => {}
         }

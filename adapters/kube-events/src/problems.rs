@@ -5,10 +5,9 @@
 //! settings such as a target above `max_executors`. `evenkeel explain` shows all of them.
 
 use evenkeel_core::{
-    Details, Group, Status,
-    details::Reason,
+    Group, Status,
     output::Cause,
-    plan::{Finding, Unmet},
+    plan::{Finding, Reason, Unmet},
 };
 use evenkeel_runtime::{explanations, json::variant_name, status_lines};
 use std::collections::BTreeMap;
@@ -34,7 +33,6 @@ pub(super) struct Observations {
 /// Returns a note for each current problem, keyed by Event `reason`.
 pub(super) fn collect_problems(
     status: &Status,
-    details: &Details,
     observations: &Observations,
 ) -> BTreeMap<String, String> {
     let mut all: BTreeMap<String, (&str, &str, Vec<String>)> = BTreeMap::new();
@@ -46,8 +44,8 @@ pub(super) fn collect_problems(
     };
     // The server's message for each Event reason, from the first group that has one.
     let mut responses = BTreeMap::new();
-    for (group, reasons) in &details.reasons {
-        for reason in reasons.keys() {
+    for (group, group_status) in &status.groups {
+        for reason in group_status.reasons.keys() {
             if let Some(name) = event_name(*reason) {
                 let key = reason.unmet().map(|unmet| (group.clone(), unmet));
                 if let Some(message) = key.and_then(|key| observations.refusals.get(&key)) {
@@ -61,8 +59,8 @@ pub(super) fn collect_problems(
             }
         }
     }
-    let mut reasons = details.reasons.values();
-    let claims_rejected = reasons.any(|reasons| reasons.contains_key(&Reason::ClaimRejected));
+    let mut groups = status.groups.values();
+    let claims_rejected = groups.any(|group| group.reasons.contains_key(&Reason::ClaimRejected));
     for finding in &status.findings {
         // `ClaimRejected` reports the same refusal, and no permission would fix it.
         if claims_rejected
@@ -100,7 +98,7 @@ pub(super) fn collect_problems(
         (reason, truncate_note(note))
     };
     let mut all: BTreeMap<_, _> = all.into_iter().map(build_note).collect();
-    for problem in &details.problems {
+    for problem in &status.problems {
         let (description, advice) = explanations::problem(problem);
         let note = truncate_note(format!("{description}. What to do: {advice}."));
         all.insert(event_reason(&variant_name(problem)), note);
@@ -166,10 +164,7 @@ fn subject_of(finding: &Finding) -> Option<String> {
         }
         Finding::UnknownExecutor(executor) | Finding::Stuck(executor) => Some(executor.to_string()),
         Finding::Refused { verb, .. } => Some(verb.to_string()),
-        Finding::SuspiciousLoss
-        | Finding::RevisionWentBack
-        | Finding::StrayAnswer
-        | Finding::Superseded => None,
+        _ => None,
     }
 }
 
@@ -192,25 +187,23 @@ fn truncate_note(mut note: String) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use evenkeel_core::{details::Problem, plan::Unfilled};
+    use evenkeel_core::plan::{Problem, Unfilled};
 
-    fn details(groups: &[&str], reasons: &[Reason]) -> Details {
-        let mut details = Details::default();
+    fn status_with(groups: &[&str], reasons: &[Reason]) -> Status {
+        let mut status = Status::default();
         for group in groups {
             let reasons = reasons.iter().map(|reason| (*reason, Unfilled::default()));
-            details.reasons.insert((*group).into(), reasons.collect());
+            status.groups.entry((*group).into()).or_default().reasons = reasons.collect();
         }
-        details
+        status
     }
 
     #[test]
     fn precise_reasons_and_problems_become_events() {
-        let mut details = details(&["a"], &[Reason::MaxCost, Reason::OwnerMissing]);
+        let mut status = status_with(&["a"], &[Reason::MaxCost, Reason::OwnerMissing]);
         let (kind, name) = ("Job".into(), "nightly".into());
-        details
-            .problems
-            .insert(Problem::OwnerMissing { kind, name });
-        let notes = collect_problems(&Status::default(), &details, &Observations::default());
+        status.problems.insert(Problem::OwnerMissing { kind, name });
+        let notes = collect_problems(&status, &Observations::default());
         assert_eq!(Vec::from_iter(notes.keys()), ["MaxCost", "OwnerMissing"]);
         assert!(notes["MaxCost"].starts_with("group a: the fleet's max_cost is reached"));
         assert!(notes["OwnerMissing"].contains(r#"Job "nightly", does not exist"#));
@@ -218,14 +211,14 @@ mod tests {
 
     #[test]
     fn groups_with_the_same_problem_share_one_note() {
-        let details = details(&["a", "b"], &[Reason::BackingOff, Reason::Starting]);
+        let status = status_with(&["a", "b"], &[Reason::BackingOff, Reason::Starting]);
         let observations = Observations {
             last_failure: Some(Cause::StartFailed {
                 reason: "ErrImagePull".into(),
             }),
             ..Observations::default()
         };
-        let notes = collect_problems(&Status::default(), &details, &observations);
+        let notes = collect_problems(&status, &observations);
         let note = "group a, group b: executors fail at startup or exit too soon (FAIL-2). What to do: \
             check the causes of the latest failures; a probe is running or scheduled. \
             The last failure: start_failed, ErrImagePull.";
@@ -238,11 +231,9 @@ mod tests {
     #[test]
     fn many_findings_are_truncated_to_one_note() {
         let findings = (0..1000).map(|n| Finding::NameTaken(format!("{n:0>250}").into()));
-        let status = Status {
-            findings: findings.collect(),
-            ..Status::default()
-        };
-        let notes = collect_problems(&status, &Details::default(), &Observations::default());
+        let mut status = Status::default();
+        status.findings.extend(findings);
+        let notes = collect_problems(&status, &Observations::default());
         let note = &notes["NameTaken"];
         assert_eq!((notes.len(), note.len()), (1, MAX_NOTE_BYTES));
     }
@@ -250,16 +241,10 @@ mod tests {
     #[test]
     fn transient_states_are_not_reported() {
         let transient = [Reason::Ramp, Reason::WaitingForSchedule, Reason::Throttled];
-        let status = Status {
-            findings: [Finding::GhostPod("p".into())].into_iter().collect(),
-            ..Status::default()
-        };
+        let mut status = status_with(&["a"], &transient);
+        status.findings.insert(Finding::GhostPod("p".into()));
         assert_eq!(
-            collect_problems(
-                &status,
-                &details(&["a"], &transient),
-                &Observations::default()
-            ),
+            collect_problems(&status, &Observations::default()),
             BTreeMap::new()
         );
     }
@@ -270,17 +255,14 @@ mod tests {
             verb: "create claim".into(),
             why: evenkeel_core::input::Failure::Forbidden,
         };
-        let status = Status {
-            findings: [finding].into_iter().collect(),
-            ..Status::default()
-        };
+        let mut status = status_with(&["a"], &[Reason::ClaimRejected]);
+        status.findings.insert(finding);
         let message = "the label team is required";
         let observations = Observations {
             refusals: [(("a".into(), Unmet::NotPermitted), message.to_owned())].into(),
             ..Observations::default()
         };
-        let details = details(&["a"], &[Reason::ClaimRejected]);
-        let notes = collect_problems(&status, &details, &observations);
+        let notes = collect_problems(&status, &observations);
         assert_eq!(Vec::from_iter(notes.keys()), ["ClaimRejected"]);
         assert!(notes["ClaimRejected"].ends_with(message), "{notes:?}");
     }

@@ -195,7 +195,7 @@ impl Runner {
     /// Serves a controller until its Fleet is gone, it has failed, or an edit needs a restart.
     async fn supervise(&mut self, controller: &mut Controller) {
         let handle = controller.handle().clone();
-        let (mut status, mut details) = (handle.status(), handle.details());
+        let mut status = handle.status();
         let mut polls = interval_at(Instant::now() + POLL_INTERVAL, POLL_INTERVAL);
         polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut startup_probes = interval(STARTUP_PROBE_INTERVAL);
@@ -236,7 +236,6 @@ impl Runner {
                     None => return,
                 },
                 Ok(()) = status.changed(), if !is_stale => {}
-                Ok(()) = details.changed(), if !is_stale => {}
                 probed = controller.prober.next() => {
                     // The status says whether chosen workers still take tasks.
                     let is_chosen = probed.is_chosen();
@@ -264,7 +263,6 @@ impl Runner {
                 _ = polls.tick() => controller.poll().await,
                 () = sleep_until(next_write), if is_stale && !is_writing => {
                     status.mark_unchanged();
-                    details.mark_unchanged();
                     is_stale = !self.publish(Some(controller)).await;
                     let delay = if is_stale { RETRY_DELAY } else { STATUS_INTERVAL };
                     next_write = Instant::now() + delay;

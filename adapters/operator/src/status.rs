@@ -12,10 +12,9 @@ use super::{
 use evenkeel_api::labels;
 use evenkeel_core::{
     Time,
-    details::Reason,
     observed::RecordedState,
     operator::sigterm::Sigterm,
-    plan::{Class, Unmet},
+    plan::{Class, Reason, Unmet},
 };
 use evenkeel_runtime::{
     json::variant_name,
@@ -445,7 +444,7 @@ fn assess(observation: &Observation, was_ready: bool) -> (Phase, String, String)
         }
         return (Phase::Ready, "Available".to_owned(), message);
     }
-    let reasons = group.all_reasons();
+    let reasons = &group.reasons;
     let stalled = |reason| matches!(reason, Reason::RolloutStalled | Reason::Halted);
     let main = reasons.iter().find(|view| stalled(view.reason));
     let main = main.or(reasons.iter().find(|it| it.reason == Reason::RolloutPaused));

@@ -1,7 +1,7 @@
 //! Explains a Fleet's state with the names of its own fields, instead of fleet-file keys.
 
 use super::settings::with_spec_names;
-use evenkeel_core::details::Reason;
+use evenkeel_core::plan::Reason;
 use evenkeel_runtime::status::ReasonView;
 
 /// Rewrites the message and the remedy of a reason for the users of a Fleet.

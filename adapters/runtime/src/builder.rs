@@ -119,6 +119,7 @@ impl fmt::Debug for FleetBuilder {
 
 /// Why a fleet could not be started.
 #[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
 pub enum StartError {
     /// The fleet's name is invalid.
     #[error(
@@ -135,42 +136,18 @@ pub enum StartError {
     /// The cluster client was created for a different fleet.
     #[error("the cluster client was created for fleet {0:?}; create it with this fleet's name")]
     OtherFleet(String),
-    /// The flight record cannot be written. Because this enum cannot grow, the variant also carries
-    /// the errors that [`invalid_config`](Self::invalid_config) and
-    /// [`unsupported`](Self::unsupported) return.
-    #[error("{context}{0}", context = record_context(.0))]
+    /// No fleet can work with a value of the config.
+    #[error(transparent)]
+    Config(#[from] ConfigError),
+    /// The fleet needs a feature that its cluster lacks.
+    #[error(transparent)]
+    Unsupported(#[from] Unsupported),
+    /// The flight record cannot be written.
+    #[error("cannot write the flight record: {0}")]
     Record(#[from] io::Error),
     /// [`FleetBuilder::start`] was called outside a tokio runtime.
     #[error("a fleet must be started within a tokio runtime")]
     NoRuntime,
-}
-
-impl StartError {
-    /// Returns the feature that the fleet needs and its cluster lacks, if that is the error.
-    #[must_use]
-    pub fn unsupported(&self) -> Option<&Unsupported> {
-        self.carried()
-    }
-
-    /// Returns the invalid value in the fleet's config, if that is the error.
-    #[must_use]
-    pub fn invalid_config(&self) -> Option<&ConfigError> {
-        self.carried()
-    }
-
-    fn carried<E: std::error::Error + 'static>(&self) -> Option<&E> {
-        match self {
-            Self::Record(error) => error.get_ref()?.downcast_ref(),
-            _ => None,
-        }
-    }
-}
-
-fn record_context(error: &io::Error) -> &'static str {
-    match error.get_ref() {
-        Some(inner) if inner.is::<Unsupported>() || inner.is::<ConfigError>() => "",
-        _ => "cannot write the flight record: ",
-    }
 }
 
 impl FleetBuilder {
@@ -456,8 +433,7 @@ impl FleetBuilder {
         if *fleet != *cluster.fleet() {
             return Err(StartError::OtherFleet(cluster.fleet().to_owned()));
         }
-        self.check_support(&*cluster)
-            .map_err(|error| io::Error::new(io::ErrorKind::Unsupported, error))?;
+        self.check_support(&*cluster)?;
         let head = Head::new(config.clone(), fleet.clone());
         let observer = cluster.simulated().map(|simulated| simulated.observer());
         let copy = observer.as_ref().and_then(|it| it.flight_sink());
@@ -466,7 +442,6 @@ impl FleetBuilder {
         let controller = Controller::new(config.clone(), fleet.clone());
         let (inputs, inbox) = mpsc::unbounded_channel();
         let (status_tx, status) = Publisher::channel(controller.status().clone());
-        let (details_tx, details) = Publisher::channel(controller.details().clone());
         let (event_tx, events) = mpsc::unbounded_channel();
         let (lease, numbers) = if self.lease {
             let numbers = Numbers::default();
@@ -526,7 +501,6 @@ impl FleetBuilder {
             fleet: fleet.clone(),
             inputs: inputs.clone(),
             status,
-            details,
             cluster: cluster.clone(),
             clock: clock.clone(),
             pending_reasons: pending_reasons.clone(),
@@ -559,7 +533,6 @@ impl FleetBuilder {
             inputs,
             inbox,
             status: status_tx,
-            details: details_tx,
             events: event_tx,
             _running: running,
             tasks,
@@ -636,7 +609,7 @@ impl FleetBuilder {
             .err()
             .filter(ConfigError::is_fatal)
         {
-            return Err(io::Error::new(io::ErrorKind::InvalidInput, error).into());
+            return Err(error.into());
         }
         for (group, hash) in self.used_templates() {
             let template = requests.templates.get(hash);

@@ -390,7 +390,7 @@ impl fmt::Display for Diagnostic {
                 owner.kind, owner.name
             ),
             Self::OwnerNotSet { why } => {
-                let problem = evenkeel_core::details::Problem::OwnerNotSet { why: why.clone() };
+                let problem = evenkeel_core::plan::Problem::OwnerNotSet { why: why.clone() };
                 let (message, remedy) = crate::explanations::problem(&problem);
                 write!(f, "{message}; {remedy}")
             }

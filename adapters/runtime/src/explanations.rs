@@ -1,9 +1,8 @@
 //! What each status reason and finding means, and its remedy. docs/operating.md has the details.
 
 use evenkeel_core::{
-    details::{Problem, Reason},
     output::Why,
-    plan::{FallbackReason, Finding, InUse, MemoryRefusal, RefusedMemory, Unmet},
+    plan::{FallbackReason, Finding, InUse, MemoryRefusal, Problem, Reason, RefusedMemory, Unmet},
 };
 
 /// Returns the explanation and the suggested remedy for a reason why a group has not converged.
@@ -396,6 +395,10 @@ pub const fn finding(finding: &Finding) -> (&'static str, &'static str) {
         Finding::Superseded => (
             "a later incarnation is managing this fleet",
             "stop one of the two drivers",
+        ),
+        _ => (
+            "a finding that this version does not describe",
+            UNKNOWN_REMEDY,
         ),
     }
 }

@@ -11,7 +11,7 @@ use super::{
     task::{clock::Clock, message::Message, pool_pods::SharedPoolPods},
 };
 use evenkeel_core::{
-    ActionId, Details, ExecutorId, Group, Name, Status,
+    ActionId, ExecutorId, Group, Name, Status,
     input::{DesiredChange, EngineReport, KillReason, Shutdown},
     observed::{Input, Outcome},
     output::{Action, Cause, Notice},
@@ -100,6 +100,7 @@ fn panic_message(error: tokio::task::JoinError) -> String {
 
 /// An event emitted by a running fleet. `Display` gives one line for a log, whose wording may change.
 #[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
 pub enum Event {
     /// A notice for the engine, for example that an executor started or was lost.
     Notice(Notice),
@@ -189,6 +190,7 @@ impl Stream for Events {
 
 /// Why the controller of a fleet stopped.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum RunError {
     /// The controller or an adapter panicked, which is a bug. The executors keep running and the
     /// lease expires.
@@ -203,6 +205,7 @@ pub struct Closed;
 
 /// Why a group can't be scaled.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum ScaleError {
     /// The fleet has ended.
     #[error(transparent)]
@@ -217,6 +220,7 @@ pub enum ScaleError {
 
 /// Why a group can't be added.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum AddError {
     /// The fleet has ended.
     #[error(transparent)]
@@ -240,6 +244,7 @@ const DEFAULT_EXIT_WAIT: Duration = Duration::from_secs(5);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Reason))]
 #[serde(rename_all = "snake_case")]
+#[non_exhaustive]
 pub enum Disruption {
     /// The pod is being preempted, or its spot instance is being reclaimed.
     Preempted,
@@ -267,7 +272,6 @@ pub struct Handle {
     pub(super) fleet: Name,
     pub(super) inputs: mpsc::UnboundedSender<Message>,
     pub(super) status: Published<Arc<Status>>,
-    pub(super) details: Published<Arc<Details>>,
     pub(super) cluster: Arc<dyn Cluster>,
     pub(super) clock: Clock,
     pub(super) pending_reasons: PendingReasons,

@@ -1,6 +1,9 @@
 //! Fleet events as flat JSON objects, for `evenkeel run --format json` and the control API.
 
-use crate::{Diagnostic, Warning, status::GroupView};
+use crate::{
+    Diagnostic, Warning,
+    status::{GroupView, ProblemView},
+};
 use evenkeel_core::{
     ActionId, ExecutorId, Status, ends,
     input::Failure,
@@ -94,7 +97,8 @@ pub fn status(status: &Status) -> Value {
     let groups = status.groups.iter();
     let groups = groups.map(|(name, group)| (name, GroupView::new(group, None)));
     let groups: BTreeMap<_, _> = groups.collect();
-    json!({"at_target": status.at_target, "findings": status.findings, "groups": groups})
+    let problems: Vec<ProblemView> = status.problems.iter().map(Into::into).collect();
+    json!({"at_target": status.at_target, "findings": status.findings, "problems": problems, "groups": groups})
 }
 
 /// Returns the name that an enum variant has in JSON.
@@ -153,24 +157,18 @@ mod tests {
     use std::sync::Arc;
 
     #[test]
-    fn group_status_has_old_and_new_field_names() {
-        let group = GroupStatus {
-            target: 3,
-            counting: 2,
-            serving: 1,
-            ..GroupStatus::default()
-        };
-        let status = Status {
-            groups: [("a".into(), group)].into(),
-            ..Status::default()
-        };
+    fn group_status_has_one_name_for_each_count() {
+        let mut group = GroupStatus::default();
+        (group.target, group.counting, group.serving) = (3, 2, 1);
+        let mut status = Status::default();
+        status.groups.insert("a".into(), group);
         let value = super::status(&status)["groups"]["a"].take();
-        let [old, new] = [
-            ["target", "counting", "serving"],
-            ["desired", "current", "ready"],
-        ]
-        .map(|names| names.map(|name| value[name].as_u64()));
-        assert_eq!((old, old), (new, [Some(3), Some(2), Some(1)]));
+        let counts = |names: [&str; 3]| names.map(|name| value[name].as_u64());
+        assert_eq!(
+            counts(["desired", "current", "ready"]),
+            [Some(3), Some(2), Some(1)]
+        );
+        assert_eq!(counts(["target", "counting", "serving"]), [None; 3]);
         assert!(value["unmet"].is_object());
     }
 

@@ -58,11 +58,6 @@ impl<T: Clone> Publisher<T> {
         self.0.get()
     }
 
-    /// Replaces the value with an equal one, and wakes no subscriber.
-    pub fn replace_silently(&self, value: T) {
-        lock(&self.0.0).value = value;
-    }
-
     pub fn publish(&self, value: T) {
         let mut state = lock(&self.0.0);
         (state.value, state.has_changed) = (value.clone(), true);

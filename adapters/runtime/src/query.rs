@@ -7,7 +7,7 @@ use super::{
     task::message::{Message, query},
 };
 use crate::status::{FleetStatus, GroupView, SpentView, group_views};
-use evenkeel_core::{Details, ExecutorId, Group, Name, Snapshot, Spent, Status, Time, plan::InUse};
+use evenkeel_core::{ExecutorId, Group, Name, Snapshot, Spent, Status, Time};
 use evenkeel_port::util::{inspect, lock};
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::watch;
@@ -28,9 +28,9 @@ impl Handle {
     /// API. After the fleet has ended, returns the last status without those details.
     pub async fn fleet_status(&self) -> FleetStatus {
         let response = query(&self.inputs, Message::SnapshotAndStatus).await.ok();
-        let (status, details) = match &response {
-            Some((_, status, details)) => (status.clone(), details.clone()),
-            None => (self.status.get(), self.details.get()),
+        let status = match &response {
+            Some((_, status)) => status.clone(),
+            None => self.status.get(),
         };
         let mut fleet_status = FleetStatus {
             fleet: self.fleet.clone(),
@@ -38,12 +38,12 @@ impl Handle {
             now: self.now(),
             at_target: status.at_target,
             shutdown: self.default_shutdown(),
-            groups: group_views(&status, &details, &self.queued()),
-            problems: details.problems.iter().map(Into::into).collect(),
+            groups: group_views(&status, &self.queued()),
+            problems: status.problems.iter().map(Into::into).collect(),
             findings: status.findings.iter().cloned().collect(),
             ..FleetStatus::default()
         };
-        if let Some((snapshot, ..)) = response {
+        if let Some((snapshot, _)) = response {
             self.add_snapshot_details(&mut fleet_status, &status, &snapshot);
         }
         fleet_status
@@ -69,20 +69,12 @@ impl Handle {
         self.clock.now()
     }
 
-    /// Returns a receiver for the details of the latest status: the precise reasons why groups have
-    /// not converged, and problems that are not findings.
-    #[must_use]
-    pub fn details(&self) -> watch::Receiver<Arc<Details>> {
-        self.details.subscribe()
-    }
-
-    /// Returns the groups of a recent `status` with their precise reasons and queued executors.
+    /// Returns the groups of a recent `status` with their queued executors.
     /// Unlike [`fleet_status`](Self::fleet_status), this does not wait, and omits the cluster's
     /// messages, blocks, pool waits, costs and the numbers of busy and idle workers.
     #[must_use]
     pub fn group_views(&self, status: &Status) -> BTreeMap<Group, GroupView> {
-        let details = self.details.get();
-        group_views(status, &details, &self.queued())
+        group_views(status, &self.queued())
     }
 
     /// Records the report of an executor that is an `evenkeel hire` process. Ignores the report of
@@ -192,51 +184,6 @@ impl Handle {
             snapshot.spent_before(),
             snapshot.spent_out_at(config),
         )
-    }
-
-    /// Returns the cluster's explanations of why groups are below target. Each reason appears once,
-    /// with the number of executors it affects.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub async fn reasons(&self) -> Result<Reasons, Closed> {
-        let (snapshot, status, _) = query(&self.inputs, Message::SnapshotAndStatus).await?;
-        Ok(self.compute_reasons(&status, &snapshot))
-    }
-
-    /// Returns the executors' usage and cost as a tuple: the amount per group, the amount for
-    /// groups removed before this controller started, and the time at which the limit will be
-    /// reached at the current rate. [`fleet_status`](Self::fleet_status) returns this data in named
-    /// fields.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub async fn spent(&self) -> Result<(BTreeMap<Group, Spent>, Spent, Option<Time>), Closed> {
-        Ok(self.compute_spending(&self.snapshot().await?))
-    }
-
-    /// Returns the nodes that new executors avoid because executors failed on them, each with the
-    /// time at which the exclusion expires.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub async fn excluded_nodes(&self) -> Result<BTreeMap<Name, Time>, Closed> {
-        let snapshot = self.snapshot().await?;
-        let excluded = snapshot.excluded_nodes();
-        Ok(excluded.map(|(node, at)| (node.clone(), at)).collect())
-    }
-
-    /// Returns the groups that currently create executors from a fallback template, with the
-    /// reason.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub async fn fallbacks_in_use(&self) -> Result<BTreeMap<Group, InUse>, Closed> {
-        let snapshot = self.snapshot().await?;
-        let in_use = snapshot.fallbacks_in_use();
-        Ok(in_use
-            .map(|(group, in_use)| (group.clone(), in_use))
-            .collect())
     }
 
     /// Returns the number of requests sent to the cluster so far, by Kubernetes verb.

@@ -2,10 +2,9 @@
 
 use crate::{ReasonSummary, explanations, json::variant_name, pool::PoolStats};
 use evenkeel_core::{
-    Details, Group, Name, Spent, Status, Time,
-    details::{Problem, Reason},
+    Group, Name, Spent, Status, Time,
     input::Shutdown,
-    plan::{Class, Finding, GroupStatus, InUse, Unfilled, Unmet},
+    plan::{Class, Finding, GroupStatus, InUse, Problem, Reason, Unfilled, Unmet},
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -70,17 +69,11 @@ pub struct FleetStatus {
 #[non_exhaustive]
 pub struct GroupView {
     /// The desired number of executors.
-    #[serde(default)]
-    #[cfg_attr(feature = "openapi", schema(required))]
     pub desired: u64,
     /// The number of executors that count toward `desired`.
-    #[serde(default)]
-    #[cfg_attr(feature = "openapi", schema(required))]
     pub current: u64,
     /// The number of current executors that are registered with the engine or, with `engine: none`,
     /// running. Pod readiness is not considered.
-    #[serde(default)]
-    #[cfg_attr(feature = "openapi", schema(required))]
     pub ready: u64,
     /// With `self_reporting`, the number of current, running executors that have a task or have not
     /// reported recently. Otherwise 0.
@@ -91,12 +84,6 @@ pub struct GroupView {
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
     pub idle: u64,
-    /// An alias of `desired`.
-    pub target: u64,
-    /// The older name of `current`.
-    pub counting: u64,
-    /// The older name of `ready`.
-    pub serving: u64,
     /// The number of executors in each class: requested, created, pending, running, unknown,
     /// terminating, failed, succeeded.
     #[cfg_attr(feature = "openapi", schema(value_type = BTreeMap<String, u64>))]
@@ -315,15 +302,23 @@ impl GroupView {
             };
             (*reason, view)
         };
+        let reasons = group.reasons.iter();
+        let mut reasons: Vec<_> = reasons
+            .map(|(reason, unfilled)| ReasonView::new(*reason, *unfilled))
+            .collect();
+        reasons.sort_by_key(|view| (view.unmet.is_none(), view.unmet));
+        if reasons.is_empty() {
+            // A status from an older flight record has only the categories.
+            let unmet = group.unmet.iter();
+            reasons
+                .extend(unmet.map(|(unmet, unfilled)| ReasonView::new(unmet.reason(), *unfilled)));
+        }
         Self {
             desired: group.target,
             current: group.counting,
             ready: group.serving,
             busy: 0,
             idle: 0,
-            target: group.target,
-            counting: group.counting,
-            serving: group.serving,
             by_class: group.by_class.clone(),
             failures: group.failures,
             outdated: group.outdated,
@@ -331,68 +326,26 @@ impl GroupView {
             rolling: group.rolling,
             queued,
             unmet: group.unmet.iter().map(unmet).collect(),
-            reasons: group
-                .unmet
-                .iter()
-                .map(|(unmet, unfilled)| ReasonView::new(unmet.reason(), *unfilled))
-                .collect(),
+            reasons,
             blocked: None,
             pool_wait: None,
             spent: None,
         }
     }
-
-    /// Returns the group's reasons. They are derived from `unmet` if the controller is too old to
-    /// send them.
-    #[must_use]
-    pub fn all_reasons(&self) -> Vec<ReasonView> {
-        if !self.reasons.is_empty() {
-            return self.reasons.clone();
-        }
-        let derive = |(unmet, view): (&Unmet, &UnmetView)| {
-            let (executors, until) = (view.executors, view.until);
-            ReasonView::new(unmet.reason(), Unfilled { executors, until })
-        };
-        self.unmet.iter().map(derive).collect()
-    }
 }
 
-/// Returns the view of each group in `status`. The caller may have read `details` slightly later,
-/// so a group's precise reasons are used only if they agree with its status.
+/// Returns the view of each group in `status`.
 pub(crate) fn group_views(
     status: &Status,
-    details: &Details,
     queued: &BTreeMap<Group, u64>,
 ) -> BTreeMap<Group, GroupView> {
-    let view = |(name, group): (&Group, &GroupStatus)| {
-        let mut view = GroupView::new(group, queued.get(name).copied());
-        let reasons = details.reasons.get(name);
-        if let Some(reasons) = reasons.filter(|reasons| !status.at_target && agree(reasons, group))
-        {
-            let reasons = reasons.iter();
-            view.reasons = reasons
-                .map(|(reason, unfilled)| ReasonView::new(*reason, *unfilled))
-                .collect();
-            view.reasons
-                .sort_by_key(|view| (view.unmet.is_none(), view.unmet));
-        }
-        (name.clone(), view)
+    let view = |(name, group): (&Group, _)| {
+        (
+            name.clone(),
+            GroupView::new(group, queued.get(name).copied()),
+        )
     };
     status.groups.iter().map(view).collect()
-}
-
-/// Returns whether `reasons` add up to the group's `unmet`.
-fn agree(reasons: &BTreeMap<Reason, Unfilled>, group: &GroupStatus) -> bool {
-    let mut totals = BTreeMap::<Unmet, u64>::new();
-    for (reason, unfilled) in reasons {
-        if let Some(unmet) = reason.unmet() {
-            *totals.entry(unmet).or_default() += unfilled.executors;
-        }
-    }
-    let expected = group.unmet.iter();
-    totals
-        .into_iter()
-        .eq(expected.map(|(unmet, unfilled)| (*unmet, unfilled.executors)))
 }
 
 impl Blocked {

@@ -7,12 +7,11 @@ use crate::{
 };
 use evenkeel_api::waits::of_refusal;
 use evenkeel_core::{
-    Details, Group, Span, Status,
-    details::Reason,
+    Group, Span, Status,
     input::Failure,
     observed::{Outcome, Refusal},
     output::{Action, Cause, Notice},
-    plan::{Class, Finding},
+    plan::{Class, Finding, Reason},
 };
 use std::collections::BTreeMap;
 
@@ -104,7 +103,7 @@ pub fn why(group: &GroupView, now: Option<Span>) -> String {
             n => format!("{n} {label}{remaining}"),
         })
     };
-    let reasons = group.all_reasons();
+    let reasons = &group.reasons;
     let mut parts: Vec<_> = reasons.iter().filter_map(format_reason).collect();
     if queued > 0 {
         parts.push(format!("{queued} queued"));
@@ -118,11 +117,7 @@ pub fn why(group: &GroupView, now: Option<Span>) -> String {
     let terminating = reasons
         .iter()
         .find(|view| view.reason == Reason::Terminating);
-    let terminating = terminating.map(|view| view.executors).or_else(|| {
-        // Without details, only the pods' class is known.
-        let count = group.by_class.get(&Class::Terminating);
-        count.copied().filter(|_| group.target == 0)
-    });
+    let terminating = terminating.map(|view| view.executors);
     if let (true, Some(count @ 1..)) = (parts.is_empty(), terminating) {
         parts.push(format!("{count} terminating"));
     }
@@ -131,11 +126,11 @@ pub fn why(group: &GroupView, now: Option<Span>) -> String {
 
 /// Formats the whole status on one line. If `now` is given, includes the remaining wait times.
 pub fn status(status: &Status, queued: &BTreeMap<Group, u64>, now: Option<Span>) -> String {
-    let groups = crate::status::group_views(status, &Details::default(), queued);
+    let groups = crate::status::group_views(status, queued);
     status_line(status.at_target, &groups, now)
 }
 
-/// Like [`status`], for groups that include their precise reasons.
+/// Like [`status`], for the views of the groups.
 pub fn status_line(
     at_target: bool,
     groups: &BTreeMap<Group, GroupView>,
@@ -149,7 +144,7 @@ pub fn status_line(
         } else {
             format!(" ({reasons})")
         };
-        format!("{name} {running}/{}{reasons}", group.target)
+        format!("{name} {running}/{}{reasons}", group.desired)
     };
     let groups: Vec<_> = groups.iter().map(group).collect();
     let prefix = if at_target { "at target: " } else { "" };
@@ -272,10 +267,8 @@ mod tests {
             (Unmet::BackingOff, unfilled(2, Some(42_500))),
             (Unmet::Starting, unfilled(3, None)),
         ]);
-        let mut group = GroupStatus {
-            unmet,
-            ..GroupStatus::default()
-        };
+        let mut group = GroupStatus::default();
+        group.unmet = unmet;
         assert_eq!(
             why(&group_view(&group, 0), Some(Span::seconds(12))),
             "2 backing off (30s), 3 starting"
@@ -287,20 +280,16 @@ mod tests {
         );
         assert_eq!(why(&GroupView::default(), None), "");
         let unmet = BTreeMap::from([(Unmet::WaitingForSchedule, unfilled(5, None))]);
-        let unscheduled = GroupStatus {
-            unmet,
-            ..GroupStatus::default()
-        };
+        let mut unscheduled = GroupStatus::default();
+        unscheduled.unmet = unmet;
         assert_eq!(
             why(&group_view(&unscheduled, 2), None),
             "3 waiting for a node, 2 queued"
         );
         assert_eq!(why(&group_view(&unscheduled, 5), None), "5 queued");
         let by_class = BTreeMap::from([(Class::Terminating, 2)]);
-        let mut group = GroupStatus {
-            by_class,
-            ..GroupStatus::default()
-        };
+        let mut group = GroupStatus::default();
+        group.by_class = by_class;
         assert_eq!(why(&group_view(&group, 0), None), "2 terminating");
         group.target = 1;
         assert_eq!(

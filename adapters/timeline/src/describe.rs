@@ -140,6 +140,7 @@ pub fn engine(report: &EngineReport) -> String {
             name,
             value,
         } => format!("{executor}: {name} is {value}"),
+        other => format!("{other:?}"),
     }
 }
 

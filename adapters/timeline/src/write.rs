@@ -12,6 +12,7 @@ const PAGE_PREFIX: &str = "<!doctype html>\n<!-- A page of Evenkeel. -->\n";
 
 /// The error returned if a page cannot be written to a file.
 #[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
 pub enum WriteError {
     /// The file exists and is not a page.
     #[error("the file exists and is not an Evenkeel page; choose another path")]

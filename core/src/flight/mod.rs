@@ -118,7 +118,13 @@ impl Replay {
         self.controller.observe(step.at, step.input.clone());
         let replayed: Vec<Output> = std::iter::from_fn(|| self.controller.poll()).collect();
         let output_count = replayed.len().max(step.outputs.len());
-        let first_difference = (0..output_count).find(|n| replayed.get(*n) != step.outputs.get(*n));
+        let first_difference =
+            (0..output_count).find(|n| match (replayed.get(*n), step.outputs.get(*n)) {
+                (Some(Output::Status(replayed)), Some(Output::Status(recorded))) => {
+                    !replayed.eq_ignoring_reasons(recorded)
+                }
+                (replayed, recorded) => replayed != recorded,
+            });
         let Some(output) = first_difference else {
             return Ok(());
         };

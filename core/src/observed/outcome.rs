@@ -2,9 +2,9 @@
 
 use super::PodView;
 use crate::{
-    details::Reason,
     flight::encoding::StoredRefusal,
     input::Failure,
+    plan::Reason,
     types::{Name, Revision, Uid},
 };
 use serde::{Deserialize, Serialize};

@@ -12,10 +12,9 @@ mod write;
 
 use crate::{
     config::Config,
-    details::{Details, Reason},
     input::{DesiredChange, DesiredGroup, Shutdown},
     output::{Action, Why},
-    plan::{Decision, Plan, WakeReason},
+    plan::{Decision, Plan, Reason, WakeReason},
     rules::{
         grow::limiter,
         roll::plan::active_rolls,
@@ -27,7 +26,7 @@ use crate::{
 };
 use im::OrdMap;
 use serde::{Deserialize, Serialize};
-use std::sync::{Arc, LazyLock};
+use std::sync::LazyLock;
 
 /// The engine's desired state. Requests for individual executors (release, kill) are stored in the
 /// snapshot instead.
@@ -110,20 +109,18 @@ impl Desired {
 /// `Plan::wake` does not include the lease's expiry, which the controller tracks separately.
 #[must_use]
 pub fn reconcile(snapshot: &Snapshot, desired: &Desired, config: &Config) -> Plan {
-    plan(snapshot, desired, config, true, &mut Arc::default())
+    plan(snapshot, desired, config, true)
 }
 
-/// Like [`reconcile`], but also updates the `details` of the status. Computes the status and its
-/// details only if the plan is settled or `force_status` is set.
+/// Like [`reconcile`], but computes the status only if the plan is settled or `force_status` is set.
 pub(crate) fn plan(
     snapshot: &Snapshot,
     desired: &Desired,
     config: &Config,
     force_status: bool,
-    details: &mut Arc<Details>,
 ) -> Plan {
     let groups = summarize_groups(snapshot, desired, config);
-    let mut planner = Planner::new(snapshot, desired, config, &groups, details);
+    let mut planner = Planner::new(snapshot, desired, config, &groups);
     planner.emit_notices();
     planner.emit_backoff_notices();
     // `shutdown: leave` hands the executors over unchanged, so no actions are planned.
@@ -170,7 +167,6 @@ pub(crate) struct Planner<'a> {
     /// FAIL-1, COST: the reason why the fleet creates no more executors, if any.
     pub stopped: Option<Reason>,
     pub plan: Plan,
-    details: &'a mut Arc<Details>,
 }
 
 impl<'a> Planner<'a> {
@@ -179,7 +175,6 @@ impl<'a> Planner<'a> {
         desired: &'a Desired,
         config: &'a Config,
         groups: &'a [GroupSummary<'a>],
-        details: &'a mut Arc<Details>,
     ) -> Self {
         let in_flight = snapshot.limiter.others_in_flight;
         let mut planner = Self {
@@ -193,7 +188,6 @@ impl<'a> Planner<'a> {
             delete_budget: DeleteBudget::default(),
             stopped: snapshot.budget.halted.then_some(Reason::Halted),
             plan: Plan::default(),
-            details,
         };
         if let Some((at, limit)) = snapshot.next_cost_limit(config) {
             if at <= snapshot.now {

@@ -3,12 +3,11 @@
 use super::{GroupSummary, Planner};
 use crate::{
     config::EngineMode,
-    details::Reason,
     input::Shutdown,
-    plan::{Class, GroupStatus, Unfilled, Unmet},
-    types::{Group, Time},
+    plan::{Class, GroupStatus, Reason, Unfilled, Unmet},
+    types::Time,
 };
-use std::{collections::BTreeMap, sync::Arc};
+use std::collections::BTreeMap;
 
 const CLASSES: [Class; 8] = [
     Class::Requested,
@@ -24,8 +23,7 @@ const CLASSES: [Class; 8] = [
 /// A group's shortfall, by precise reason and by the [`Unmet`] that each reason is reported as.
 #[derive(Clone, Default)]
 pub(super) struct Shortfalls {
-    /// Ordered by reason.
-    reasons: Vec<(Reason, Unfilled)>,
+    reasons: BTreeMap<Reason, Unfilled>,
     unmet: BTreeMap<Unmet, Unfilled>,
 }
 
@@ -36,14 +34,7 @@ impl Shortfalls {
             unfilled.executors += executors;
             unfilled.until = unfilled.until.or(until);
         };
-        let found = self
-            .reasons
-            .binary_search_by_key(&reason, |(reason, _)| *reason);
-        let index = found.unwrap_or_else(|index| {
-            self.reasons.insert(index, (reason, Unfilled::default()));
-            index
-        });
-        add(&mut self.reasons[index].1);
+        add(self.reasons.entry(reason).or_default());
         if let Some(unmet) = reason.unmet() {
             add(self.unmet.entry(unmet).or_default());
         }
@@ -52,42 +43,11 @@ impl Shortfalls {
 
 impl Planner<'_> {
     pub(super) fn compute_status(&mut self) {
-        let mut groups_with_reasons = 0;
         for (index, summary) in self.groups.iter().enumerate() {
             let status = self.group_status(index, summary);
-            let reasons = std::mem::take(&mut self.shortfalls[index].reasons);
-            self.store_reasons(summary.group, &reasons);
-            groups_with_reasons += usize::from(!reasons.is_empty());
             self.plan.groups.insert(summary.group.clone(), status);
         }
         self.plan.findings = self.snapshot.findings.all().clone();
-        if self.details.reasons.len() > groups_with_reasons {
-            let exists = |group: &Group| self.plan.groups.contains_key(group);
-            Arc::make_mut(self.details)
-                .reasons
-                .retain(|group, _| exists(group));
-        }
-    }
-
-    /// Updates a group's reasons in the details. This runs for every input, so it reuses their maps.
-    fn store_reasons(&mut self, group: &Group, reasons: &[(Reason, Unfilled)]) {
-        let stored = self.details.reasons.get(group).into_iter().flatten();
-        if stored.eq(reasons.iter().map(|(reason, unfilled)| (reason, unfilled))) {
-            return;
-        }
-        let groups = &mut Arc::make_mut(self.details).reasons;
-        if reasons.is_empty() {
-            groups.remove(group);
-            return;
-        }
-        let stored = match groups.get_mut(group) {
-            Some(stored) => stored,
-            None => groups.entry(group.clone()).or_default(),
-        };
-        stored.extend(reasons.iter().copied());
-        if stored.len() > reasons.len() {
-            stored.retain(|known, _| reasons.iter().any(|(reason, _)| reason == known));
-        }
     }
 
     fn group_status(&mut self, index: usize, summary: &GroupSummary<'_>) -> GroupStatus {
@@ -128,7 +88,7 @@ impl Planner<'_> {
         if self.shortfalls[index].reasons.is_empty() {
             self.record_shortfall(index, Reason::Updating, tally.open_writes.into(), None);
         }
-        let unmet = std::mem::take(&mut self.shortfalls[index].unmet);
+        let Shortfalls { reasons, unmet } = std::mem::take(&mut self.shortfalls[index]);
         let mut by_class = BTreeMap::new();
         for class in CLASSES.into_iter().filter(|it| tally.count_of(*it) > 0) {
             by_class.insert(class, u64::from(tally.count_of(class)));
@@ -142,6 +102,7 @@ impl Planner<'_> {
             outdated: u64::from(tally.outdated),
             rolling: summary.rolling(),
             unmet,
+            reasons,
         }
     }
 

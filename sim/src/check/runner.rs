@@ -753,9 +753,9 @@ impl<'a> Runner<'a> {
             mismatches.push(format!("at_target: expected {expected}, got {at_target}"));
         }
         if let Some(expected) = &keys.reasons {
-            let reasons = harness.controller.details().reasons.get(group).into_iter();
-            let got: BTreeSet<String> =
-                reasons.flat_map(BTreeMap::keys).map(variant_name).collect();
+            let status = harness.controller.status().groups.get(group);
+            let reasons = status.into_iter().flat_map(|group| group.reasons.keys());
+            let got: BTreeSet<String> = reasons.map(variant_name).collect();
             if *expected != got {
                 mismatches.push(format!(
                     "{group}.reasons: expected {expected:?}, got {got:?}"

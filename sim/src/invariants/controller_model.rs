@@ -449,6 +449,7 @@ impl ControllerModel {
                     unwanted && is_known && (record.registered || record.started);
             }
             EngineReport::Metric { .. } => {}
+            other => unreachable!("the simulator does not know {other:?}"),
         }
     }
 

@@ -440,5 +440,6 @@ fn has_reason(ground_truth: &GroundTruth, process: u32, executor: ExecutorId, ru
         Why::End2 => record.end.is_some() || record.gone || record.lost.is_some(),
         Why::End1 => record.end.is_some() || record.gone,
         Why::Roll | Why::See3 | Why::Grow1 | Why::Claim | Why::Size => true,
+        other => unreachable!("the simulator does not know {other:?}"),
     }
 }

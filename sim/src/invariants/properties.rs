@@ -50,8 +50,10 @@ fn check_settled(controller: &Controller, snapshot: &Snapshot) -> Result {
 fn check_status_is_explained(controller: &Controller) -> Result {
     let status = controller.status();
     let is_running = controller.desired().shutdown.is_none() && !status.groups.is_empty();
-    let is_explained = !controller.details().reasons.is_empty()
-        || status.groups.values().any(|group| group.rolling > 0);
+    let is_explained = status
+        .groups
+        .values()
+        .any(|group| !group.reasons.is_empty() || group.rolling > 0);
     if is_running && !status.at_target && !is_explained {
         return violated(format!(
             "the fleet is not at its target, and gives no reason: {status:?}"

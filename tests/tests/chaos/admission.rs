@@ -97,7 +97,7 @@ pub async fn webhook_of_one_group(env: &mut TestEnv) {
 }
 
 fn serving(line: &Line, group: &str) -> usize {
-    let serving = line.json["groups"][group]["serving"].as_u64();
+    let serving = line.json["groups"][group]["ready"].as_u64();
     serving.map_or(usize::MAX, |serving| {
         usize::try_from(serving).unwrap_or(usize::MAX)
     })

@@ -7,7 +7,7 @@ use crate::{
 };
 use evenkeel::{
     api::owner::Owner,
-    core::{details::Reason, input::Shutdown},
+    core::{input::Shutdown, plan::Reason},
 };
 use evenkeel_tests::{
     end_to_end::{TestEnv, wait_until},
@@ -82,8 +82,8 @@ pub async fn labels_replaced(env: &mut TestEnv) {
     let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
     engine
         .wait_until("both groups are held repeatedly", TIMEOUT, |engine| {
-            let details = engine.handle.details().borrow().clone();
-            let is_held = |group| details.has(group, Reason::LabelsChanged);
+            let status = engine.handle.status().borrow().clone();
+            let is_held = |group| status.has_reason(group, Reason::LabelsChanged);
             is_held("plain") && is_held("stateful") && engine.lost().len() >= 4
         })
         .await;

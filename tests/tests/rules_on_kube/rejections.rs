@@ -3,10 +3,9 @@
 use crate::{TIMEOUT, config, fleet_builder, pod, pod_name, template};
 use evenkeel::core::{
     ExecutorId,
-    details::Reason,
     input::{Failure, Shutdown},
     output::{Cause, Notice},
-    plan::{Finding, Unmet},
+    plan::{Finding, Reason, Unmet},
 };
 use evenkeel_tests::{
     end_to_end::{TestEnv, creates, permissions, wait_until},
@@ -167,9 +166,9 @@ pub async fn classes_arrive_late(env: &mut TestEnv) {
     let engine = Engine::start(builder, fleet.cluster(env.kubeconfig()).await);
     engine
         .wait_until("both groups are held", TIMEOUT, |engine| {
-            let details = engine.handle.details().borrow().clone();
-            details.has("priority", Reason::PriorityClassMissing)
-                && details.has("runtime", Reason::RuntimeClassMissing)
+            let status = engine.handle.status().borrow().clone();
+            status.has_reason("priority", Reason::PriorityClassMissing)
+                && status.has_reason("runtime", Reason::RuntimeClassMissing)
         })
         .await;
     for (api, kind, field, value) in [

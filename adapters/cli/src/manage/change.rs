@@ -24,9 +24,9 @@ pub fn roll(args: &RollArgs) -> Result<Exit, CliError> {
         return Err(responses::unknown_group(&fleet, &group));
     };
     api.send_json(Method::POST, &format!("groups/{group}/roll"), &Value::Null)?;
-    let count = executors(status.counting);
+    let count = executors(status.current);
     let is_inactive = warn_if_inactive(&fleet);
-    Ok(print::line(&match status.counting {
+    Ok(print::line(&match status.current {
         0 => format!("{group} has no executors to replace"),
         _ if status.keeps_outdated => {
             format!("{group}: {count} will be replaced once you set roll.on_change to true")
@@ -43,7 +43,7 @@ pub fn suspend(selector: &FleetSelector) -> Result<Exit, CliError> {
     let (api, fleet) = selector.leader()?;
     let suspended = json!({"suspended": true});
     api.send_json(Method::PUT, "fleet/suspension", &suspended)?;
-    let current = fleet.groups.values().map(|group| group.counting).sum();
+    let current = fleet.groups.values().map(|group| group.current).sum();
     let (name, count) = (&fleet.fleet, executors(current));
     if responses::has_unmet(&fleet, Unmet::Suspended) {
         let text = format!("{name} is already suspended; run `evenkeel resume` to resume it");

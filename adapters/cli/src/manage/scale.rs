@@ -76,7 +76,7 @@ pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
     }
     let exit = print::text(&text);
     let needs_executors = |fleet: &FleetStatus| {
-        let current = |group: &str| fleet.groups.get(group).map_or(0, |status| status.counting);
+        let current = |group: &str| fleet.groups.get(group).map_or(0, |status| status.current);
         let mut targets = targets.iter();
         targets.any(|(group, target)| *target > current(group))
     };
@@ -130,7 +130,7 @@ fn reject_separate_number(args: &ScaleArgs) -> Result<(), String> {
 }
 
 fn target_of(fleet: &FleetStatus, group: &str) -> Option<u64> {
-    fleet.groups.get(group).map(|status| status.target)
+    fleet.groups.get(group).map(|status| status.desired)
 }
 
 /// Waits until the status shows the new targets, so that a relative change right after this command

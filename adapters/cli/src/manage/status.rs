@@ -54,7 +54,7 @@ pub fn status(args: &StatusArgs) -> Result<Exit, CliError> {
 
 fn format_fleet(fleet: &FleetStatus) -> String {
     let mut groups = fleet.groups.values();
-    let has_target_size = groups.all(|group| [group.counting, group.serving] == [group.target; 2]);
+    let has_target_size = groups.all(|group| [group.current, group.ready] == [group.desired; 2]);
     let state = match fleet.at_target {
         true => "at target",
         // The numbers in the table look final, and the WHY column shows what is still in progress.
@@ -73,7 +73,7 @@ fn format_fleet(fleet: &FleetStatus) -> String {
     let header = ["GROUP", "DESIRED", "CURRENT", "READY", "WHY"];
     let mut rows = vec![header.map(str::to_owned)];
     rows.extend(fleet.groups.iter().map(|(name, group)| {
-        let numbers = [group.target, group.counting, group.serving];
+        let numbers = [group.desired, group.current, group.ready];
         let [desired, current, ready] = numbers.map(|number| number.to_string());
         let reason = messages::why(group, Some(now));
         [name.to_string(), desired, current, ready, reason]
@@ -200,7 +200,7 @@ mod tests {
     fn format_with(ready: u64, reason: &str) -> String {
         let reason =
             json!({"reason": reason, "executors": 2, "message": "it is new", "remedy": ""});
-        let group = json!({"target": 30, "counting": 30, "serving": ready, "by_class": {},
+        let group = json!({"desired": 30, "current": 30, "ready": ready, "by_class": {},
             "failures": 0, "unmet": {}, "reasons": [reason]});
         let fleet = json!({"fleet": "shop", "now": 0, "groups": {"a": group}, "findings": []});
         format_fleet(&serde_json::from_value(fleet).expect("valid status"))

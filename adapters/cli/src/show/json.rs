@@ -7,7 +7,6 @@ use evenkeel::{
     core::{Span, Status, input::Shutdown},
     driver::command::{Summary, reason_in_json, seconds},
     json as to_json,
-    status::ProblemView,
 };
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -86,6 +85,7 @@ impl<W: Write + Send> RunView for Json<W> {
                 None => Ok(()),
             },
             Event::Trouble(warning) => self.write_event("trouble", now, to_json::warning(warning)),
+            _ => Ok(()),
         }
     }
 
@@ -96,10 +96,7 @@ impl<W: Write + Send> RunView for Json<W> {
     fn status(&mut self, now: Span, status: &Arc<Status>) -> io::Result<()> {
         let mut fields = to_json::status(status);
         if let Some(fleet) = &self.fleet {
-            let details = fleet.details().borrow().clone();
-            let problems: Vec<ProblemView> = details.problems.iter().map(Into::into).collect();
             fields["groups"] = json!(fleet.group_views(status));
-            fields["problems"] = json!(problems);
         }
         self.write_event("status", now, fields)
     }

@@ -15,11 +15,11 @@ pub fn for_event(event: &Event) -> Level {
             | Notice::Raised(_)
             | Notice::Cleared(_)
             | Notice::Backoff { .. } => Level::WARN,
-            Notice::Started { .. } | Notice::Drain { .. } | Notice::Refuse { .. } => Level::INFO,
+            _ => Level::INFO,
         },
-        Event::Action { .. } => Level::INFO,
         // Responses are only printed if the request failed.
         Event::Answer { .. } | Event::Trouble(_) => Level::WARN,
+        _ => Level::INFO,
     }
 }
 

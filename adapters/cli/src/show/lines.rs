@@ -113,6 +113,7 @@ impl<W: Write + Send> RunView for Lines<W> {
                 format!("{action}: {warning}")
             }
             Event::Trouble(warning) => warning.to_string(),
+            other => other.to_string(),
         };
         self.write_line(level::for_event(event), now, &text)
     }
@@ -215,18 +216,15 @@ mod tests {
                 until: None,
             },
         )]);
-        let group = GroupStatus {
-            target: 3,
-            counting: 3,
-            by_class: BTreeMap::from([(Class::Running, running)]),
-            unmet: if at_target { BTreeMap::new() } else { unmet },
-            ..GroupStatus::default()
-        };
-        Arc::new(Status {
-            groups: BTreeMap::from([("small".into(), group)]),
-            at_target,
-            ..Status::default()
-        })
+        let mut group = GroupStatus::default();
+        group.target = 3;
+        group.counting = 3;
+        group.by_class = BTreeMap::from([(Class::Running, running)]);
+        group.unmet = if at_target { BTreeMap::new() } else { unmet };
+        let mut status = Status::default();
+        status.groups.insert("small".into(), group);
+        status.at_target = at_target;
+        Arc::new(status)
     }
 
     #[test]
@@ -322,15 +320,12 @@ mod tests {
         let backing_off = |executors, until| {
             let until = Some(Time(until));
             let unmet = BTreeMap::from([(Unmet::BackingOff, Unfilled { executors, until })]);
-            let group = GroupStatus {
-                target: 3,
-                unmet,
-                ..GroupStatus::default()
-            };
-            Arc::new(Status {
-                groups: BTreeMap::from([("small".into(), group)]),
-                ..Status::default()
-            })
+            let mut group = GroupStatus::default();
+            group.target = 3;
+            group.unmet = unmet;
+            let mut status = Status::default();
+            status.groups.insert("small".into(), group);
+            Arc::new(status)
         };
         for (now, executors, until) in [
             (0, 3, 30_000),

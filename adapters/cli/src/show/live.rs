@@ -208,9 +208,7 @@ impl RunView for Live {
                     Notice::Started { .. } | Notice::Cleared(_) => GOOD,
                     Notice::Lost { .. } | Notice::Raised(_) | Notice::Halted => BAD,
                     Notice::Backoff { until, .. } if until.is_some() => BAD,
-                    Notice::Drain { .. } | Notice::Refuse { .. } | Notice::Backoff { .. } => {
-                        TextStyle::Plain
-                    }
+                    _ => TextStyle::Plain,
                 };
                 self.push(messages::notice(notice), style);
             }
@@ -224,6 +222,7 @@ impl RunView for Live {
                 }
             }
             Event::Trouble(warning) => self.push(warning.to_string(), BAD),
+            _ => {}
         }
         Ok(())
     }
@@ -290,26 +289,22 @@ mod tests {
             url: None,
         };
         let mut view = Live::detached(info, use_color, None);
-        let group = |target, running, pending, unmet| GroupStatus {
-            target,
-            counting: running + pending,
-            serving: running,
-            by_class: BTreeMap::from([(Class::Running, running), (Class::Pending, pending)]),
-            unmet,
-            ..GroupStatus::default()
+        let group = |target, running, pending, unmet| {
+            let mut group = GroupStatus::default();
+            (group.target, group.counting, group.serving) = (target, running + pending, running);
+            group.by_class = BTreeMap::from([(Class::Running, running), (Class::Pending, pending)]);
+            group.unmet = unmet;
+            group
         };
         let unfilled = |executors, until| Unfilled { executors, until };
         let short = BTreeMap::from([
             (Unmet::Quota, unfilled(10, Some(Time(20_000)))),
             (Unmet::Starting, unfilled(5, None)),
         ]);
-        view.status = Arc::new(Status {
-            groups: BTreeMap::from([
-                ("large".into(), group(5, 5, 0, BTreeMap::new())),
-                ("small".into(), group(30, 15, 5, short)),
-            ]),
-            ..Status::default()
-        });
+        Arc::make_mut(&mut view.status).groups = BTreeMap::from([
+            ("large".into(), group(5, 5, 0, BTreeMap::new())),
+            ("small".into(), group(30, 15, 5, short)),
+        ]);
         view.calls = BTreeMap::from([("create", 36), ("list", 1)]);
         let lost = Notice::Lost {
             executor: ExecutorId::new(1, 7),

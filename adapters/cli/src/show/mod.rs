@@ -17,7 +17,7 @@ use evenkeel::{
 };
 use std::collections::BTreeMap;
 
-/// Returns the groups of `status`, with the precise reasons that `fleet` has for them.
+/// Returns the groups of `status`, with the numbers of queued executors that `fleet` has for them.
 fn group_views(fleet: Option<&Handle>, status: &Status) -> BTreeMap<Group, GroupView> {
     match fleet {
         Some(fleet) => fleet.group_views(status),

@@ -256,6 +256,7 @@ fn release_reason(reason: Why, is_in_file: bool) -> ReleaseReason {
         Why::Claim => ("an executor needs a claim, or nobody does any more", rule),
         Why::Size => ("it needs more memory", rule),
         Why::Spot => ("it will soon be lost", rule),
+        _ => (rule, rule),
     };
     ReleaseReason { key, description }
 }

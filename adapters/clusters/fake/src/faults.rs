@@ -5,6 +5,7 @@ use evenkeel_api::answer::Refused;
 
 /// A way in which a request fails.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum Fault {
     /// The request fails with this error and has no effect.
     Answer(Refused),

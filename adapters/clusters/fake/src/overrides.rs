@@ -126,6 +126,7 @@ impl Stopping {
 
 /// A fault that keeps pods from starting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum StartFault {
     /// The image cannot be pulled: `ErrImagePull`, then `ImagePullBackOff` until the next attempt.
     ImagePull {

@@ -12,6 +12,7 @@ use std::sync::Arc;
 /// The ways in which a pod can be disrupted. Each sets the `DisruptionTarget` condition, and the
 /// deletion timestamp in the next revision, without advance notice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum Disruption {
     /// Through the eviction API, as `kubectl drain` does.
     Eviction,

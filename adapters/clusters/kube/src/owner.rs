@@ -11,6 +11,7 @@ use serde_json::Value;
 
 /// Why the executors' owner could not be resolved. Messages name the cause and suggest a fix.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum OwnerError {
     /// `owner: driver` is set, but this process is not running in a pod.
     #[error("owner: driver requires running in a pod; specify another owner, or none")]

@@ -20,6 +20,7 @@ pub struct TemplateError {
 
 /// The reason why a field of a pod template is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum TemplateProblem {
     /// The value is not a map.
     #[error("must be a map of keys to values")]

@@ -29,6 +29,7 @@ pub struct ClaimMount {
 
 /// Why pods of a template can't mount a claim at a path.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum ClaimPathError {
     /// The path is not a valid mount path.
     #[error(

@@ -41,6 +41,7 @@ pub(crate) struct DesiredState {
 
 /// Why a group is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum GroupError {
     /// The group's name is not a valid label value.
     #[error(

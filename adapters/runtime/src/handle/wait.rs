@@ -2,7 +2,10 @@
 
 use super::{Handle, NotReached};
 use crate::status::{BlockedReason, GroupView};
-use evenkeel_core::{Group, Status, Time, details::Reason, plan::Unmet};
+use evenkeel_core::{
+    Group, Status, Time,
+    plan::{Reason, Unmet},
+};
 use evenkeel_port::util::lock;
 use std::{collections::BTreeMap, sync::Arc};
 

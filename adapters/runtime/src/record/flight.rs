@@ -137,6 +137,7 @@ pub struct Replayed {
 
 /// Why a flight record could not be replayed.
 #[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
 pub enum ReplayError {
     /// The record cannot be read.
     #[error("cannot read the record: {0}")]

@@ -9,10 +9,9 @@ use crate::{
 };
 use evenkeel_core::{
     Group, Snapshot, Status, Time,
-    details::Reason,
     input::Failure,
     output::{Action, Notice},
-    plan::{Class, Unmet},
+    plan::{Class, Reason, Unmet},
 };
 use std::collections::BTreeMap;
 

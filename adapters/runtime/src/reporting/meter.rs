@@ -178,10 +178,8 @@ impl Meter {
     /// Resets the gauges when the fleet ends. Otherwise they would keep their last values and could
     /// trigger alerts.
     pub(crate) fn reset_gauges(&mut self) {
-        let empty = Status {
-            at_target: true,
-            ..Status::default()
-        };
+        let mut empty = Status::default();
+        empty.at_target = true;
         self.record_status(&Arc::new(empty));
     }
 }

@@ -2,8 +2,8 @@
 
 use crate::{Closed, Diagnostic, Flight};
 use evenkeel_core::{
-    Config, Details, ExecutorId, Group, Name, Snapshot, Status, config::GroupConfig,
-    input::Shutdown, observed::Input,
+    Config, ExecutorId, Group, Name, Snapshot, Status, config::GroupConfig, input::Shutdown,
+    observed::Input,
 };
 use std::{sync::Arc, time::Duration};
 use tokio::sync::{mpsc, oneshot};
@@ -36,7 +36,7 @@ pub(crate) enum Message {
     /// Requests the controller's snapshot.
     Snapshot(oneshot::Sender<Snapshot>),
     /// Requests the controller's snapshot together with the matching status and its details.
-    SnapshotAndStatus(oneshot::Sender<(Snapshot, Arc<Status>, Arc<Details>)>),
+    SnapshotAndStatus(oneshot::Sender<(Snapshot, Arc<Status>)>),
     /// Requests the in-memory flight record.
     Flight(oneshot::Sender<Option<Flight>>),
 }

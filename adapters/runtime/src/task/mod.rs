@@ -35,8 +35,8 @@ use super::{
 };
 use evenkeel_api::pod::OwnerReference;
 use evenkeel_core::{
-    Config, ConfigError, Controller, Details, ExecutorId, Group, Name, Output, RequestId, Revision,
-    Span, Status, Time,
+    Config, ConfigError, Controller, ExecutorId, Group, Name, Output, RequestId, Revision, Span,
+    Status, Time,
     input::{DesiredChange, EngineReport, Failure, LeaseResult},
     observed::{ClusterMetric, Input, Outcome, Report, WatchEnd, WatchEvent, ZoneId},
     output::{Action, Cause, LeaseOperation, Notice},
@@ -95,7 +95,6 @@ pub(super) struct Task {
     pub inputs: mpsc::UnboundedSender<Message>,
     pub inbox: mpsc::UnboundedReceiver<Message>,
     pub status: Publisher<Arc<Status>>,
-    pub details: Publisher<Arc<Details>>,
     pub events: mpsc::UnboundedSender<Event>,
     /// Dropped with this task, which ends the wait of a `DropGuard`.
     pub _running: std::sync::mpsc::Sender<std::convert::Infallible>,
@@ -347,9 +346,8 @@ impl Task {
             Message::FlushTargets(waiter) => self.target_saver.add_waiter(waiter),
             Message::Snapshot(reply_tx) => drop(reply_tx.send(self.controller.snapshot().clone())),
             Message::SnapshotAndStatus(reply_tx) => {
-                let status = self.controller.status().clone();
-                let details = self.details.get();
-                drop(reply_tx.send((self.controller.snapshot().clone(), status, details)));
+                let status = self.current_status();
+                drop(reply_tx.send((self.controller.snapshot().clone(), status)));
             }
             Message::Flight(reply_tx) => {
                 let flight = self.recorder.buffer.as_ref().map(RecordBuffer::flight);
@@ -414,7 +412,6 @@ impl Task {
         self.observe(Step::Input(&self.controller, at, &input));
         self.controller.observe(at, input);
         self.clean_up_pool_pods_at_shutdown();
-        let details_changed = self.store_details();
         if may_idle_out && !is_running(&self.controller) {
             self.handle
                 .record_idle_shutdown(self.controller.desired().shutdown);
@@ -429,8 +426,8 @@ impl Task {
         let has_status = outputs
             .iter()
             .any(|output| matches!(output, Output::Status(_)));
-        if details_changed && !has_status {
-            self.notify_status_watchers();
+        if !has_status {
+            self.refresh_status();
         }
         let mut finished = false;
         for output in outputs {
@@ -447,32 +444,21 @@ impl Task {
         finished
     }
 
-    /// Publishes the controller's details, together with the problems that only the shell detects.
-    pub(super) fn publish_details(&self) {
-        if self.store_details() {
-            self.notify_status_watchers();
-        }
-    }
-
-    /// Wakes the receivers of the status although only its details have changed. Logs and the
-    /// dashboard read the details with each status.
-    fn notify_status_watchers(&self) {
-        self.status.publish(self.status.get());
-    }
-
-    /// Updates the published details, and returns whether they have changed.
-    fn store_details(&self) -> bool {
-        let mut details = self.controller.details().clone();
+    /// Returns the controller's status, with the problems that only the runtime detects.
+    fn current_status(&self) -> Arc<Status> {
+        let mut status = self.controller.status().clone();
         for problem in self.owner_state.problems() {
-            Arc::make_mut(&mut details).problems.insert(problem);
+            Arc::make_mut(&mut status).problems.insert(problem);
         }
-        let published = self.details.get();
-        let changed = !Arc::ptr_eq(&published, &details) && published != details;
-        match changed {
-            true => self.details.publish(details),
-            false => self.details.replace_silently(details),
+        status
+    }
+
+    /// Publishes a change of the reasons or the problems, for which the controller emits no status.
+    pub(super) fn refresh_status(&self) {
+        let (current, published) = (self.current_status(), self.status.get());
+        if !Arc::ptr_eq(&current, &published) && current != published {
+            self.status.publish(current);
         }
-        changed
     }
 
     fn record(&mut self, at: Time, input: &Input, outputs: &[Output]) {
@@ -503,7 +489,7 @@ impl Task {
                 ..
             } = diagnostic
             {
-                self.notify_status_watchers();
+                self.status.publish(self.status.get());
             }
             self.emit(Event::Trouble(diagnostic.into()));
         }
@@ -572,7 +558,7 @@ impl Task {
                 self.pending_reasons.clear_converged_groups(&status);
                 self.pending_reasons
                     .update_queued(self.controller.snapshot());
-                self.status.publish(status);
+                self.status.publish(self.current_status());
             }
             Output::Finished => {
                 let shutdown = self.controller.desired().shutdown;

@@ -12,10 +12,10 @@ use crate::{
 };
 use evenkeel_api::pod::OwnerReference;
 use evenkeel_core::{
-    details::Problem,
     input::Failure,
     observed::{Denial, Refusal},
     output::Action,
+    plan::Problem,
 };
 use evenkeel_port::{Cluster, Ownership, util::lock};
 use std::time::Duration;
@@ -130,7 +130,7 @@ impl Task {
             self.emit_diagnostics([Diagnostic::OwnerNotSet { why }]);
         }
         self.owner_state.repair_failure = failure;
-        self.publish_details();
+        self.refresh_status();
     }
 
     /// Corrects the references to an owner that must not be a controller. Runs once if it succeeds; otherwise it is
@@ -214,7 +214,7 @@ impl Task {
                 tracing::warn!(target: "evenkeel::runtime::task::owner", ?why, "cannot re-read the executors' owner")
             }
         }
-        self.publish_details();
+        self.refresh_status();
         if self.owner_state.problem.is_some() {
             self.read_owner(RECHECK_INTERVAL);
         }

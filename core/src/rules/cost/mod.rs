@@ -4,8 +4,8 @@ pub(crate) mod idle;
 
 use crate::{
     config::Config,
-    details::Reason,
     input::{Checkpoint, Usage},
+    plan::Reason,
     snapshot::{Executor, GroupState, Snapshot},
     types::{ExecutorId, Group, Moment, Span, Time},
 };

@@ -3,9 +3,9 @@
 
 use crate::{
     config::Config,
-    details::Reason,
     observed::{Denial, Refusal},
     output::Cause,
+    plan::Reason,
     rules::grow::{limiter::INITIAL_RETRY_DELAY, rejected},
     snapshot::{GroupState, Reducer, Scope, Sent, Write, keys_where},
     types::{ActionId, ExecutorId, Group, Span, Time},

@@ -3,9 +3,8 @@
 
 use crate::{
     config::{FailureConfig, Ramp},
-    details::Reason,
     output::{Action, Why},
-    plan::{Decision, WakeReason},
+    plan::{Decision, Reason, WakeReason},
     reconcile::{GroupSummary, Planner},
     rules::{claim::plan::ClaimSupply, fail::backoff::Backoff},
     snapshot::{Executor, Tally, Write},

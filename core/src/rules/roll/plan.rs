@@ -3,8 +3,7 @@
 
 use crate::{
     config::{Roll, RollPolicy},
-    details::Reason,
-    plan::WakeReason,
+    plan::{Reason, WakeReason},
     reconcile::{GroupSummary, Planner},
     snapshot::{Executor, Extra, GroupState, Snapshot},
     types::{ExecutorId, Group, Moment},

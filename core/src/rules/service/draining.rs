@@ -2,7 +2,7 @@
 
 use super::plan::Usefulness;
 use crate::{
-    details::Reason,
+    plan::Reason,
     reconcile::{GroupSummary, Planner},
     service::Service,
     types::ExecutorId,

@@ -10,10 +10,9 @@ use super::{
 };
 use crate::{
     config::Config,
-    details::Reason,
     observed::Load,
     output::Why,
-    plan::Class,
+    plan::{Class, Reason},
     reconcile::{GroupSummary, Planner},
     rules::shrink::order::Zones,
     service::Service,

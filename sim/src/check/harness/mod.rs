@@ -512,6 +512,7 @@ impl Harness {
                 };
                 (description, Some("FAIL-2".to_owned()))
             }
+            other => unreachable!("the simulator does not know {other:?}"),
         };
         self.add_trace_entry("out", description, rule);
     }

@@ -150,7 +150,7 @@ trials! {
         ] {
             let error = start(builder, &Scheduler::new(), 2).err().unwrap();
             assert!(error.to_string().starts_with(expected), "{error}");
-            assert_eq!(error.unsupported().unwrap().to_string(), error.to_string());
+            assert!(matches!(error, evenkeel::StartError::Unsupported(_)), "{error:?}");
         }
     }
 }

@@ -7,7 +7,7 @@ use super::{
 use evenkeel::{
     Event, Fleet, FleetBuilder, Running,
     backend::{BackendCluster, Error, JobState, JobTemplate, MemoryStorage, Options},
-    core::{Config, Span, config::EngineMode, details::Reason, input::Shutdown, output::Notice},
+    core::{Config, Span, config::EngineMode, input::Shutdown, output::Notice, plan::Reason},
     messages,
 };
 use std::sync::Arc;

@@ -1,22 +1,20 @@
-//! The precise reasons that accompany a status.
+//! The precise reasons in a status.
 
 use crate::harness::{FIRST_EXECUTOR, Harness, done, enable_claims, pod};
 use evenkeel_core::{
     Config, Span,
     config::EngineMode,
-    details::Reason,
     input::{KillReason, Phase},
     observed::{Denial, Outcome, Refusal},
-    plan::Unmet,
+    plan::{Reason, Unmet},
 };
 
 /// Returns the keys of the group's `unmet`, and its precise reasons.
 fn reasons(harness: &Harness) -> (Vec<Unmet>, Vec<Reason>) {
-    let unmet = harness.controller.status().groups["a"].unmet.keys();
-    let reasons = harness.controller.details().reasons.values().flatten();
+    let group = &harness.controller.status().groups["a"];
     (
-        unmet.copied().collect(),
-        reasons.map(|(reason, _)| *reason).collect(),
+        group.unmet.keys().copied().collect(),
+        group.reasons.keys().copied().collect(),
     )
 }
 
