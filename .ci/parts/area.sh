@@ -13,5 +13,8 @@ case $1 in
       --package=evenkeel-{file,timeline,http,driver,operator,conformance} --lib --test={outside,wire,process,page,conformance,lives}
     ;;
   cli) run_tests --package evenkeel-import ;;
-  docs) run_tests --test command docs ;;
+  docs)
+    run_tests --test command docs
+    run_tests --package evenkeel-manual --lib --test complete
+    ;;
 esac

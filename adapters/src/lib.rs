@@ -176,8 +176,3 @@ pub use evenkeel_runtime::{
 ///
 /// # Clones
 pub use evenkeel_runtime::Handle;
-
-/// Compiles and runs the README's program. `sim/testing/tests/readme.rs` runs its simulated test.
-#[cfg(all(doctest, feature = "fake"))]
-#[doc = include_str!("../../README.md")]
-struct Readme;

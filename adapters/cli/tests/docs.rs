@@ -150,19 +150,19 @@ fn links_that_releases_print_still_resolve() {
     }
 }
 
-/// Returns a page's code blocks: the source file named in the comment above the block, the
-/// language, and the text.
-fn code(text: &str) -> Vec<(Option<&str>, &str, &str)> {
+/// Returns a page's code blocks: the source file named in the comment above the block, and the
+/// text.
+fn code(text: &str) -> Vec<(Option<&str>, &str)> {
     let mut found = Vec::new();
     let mut rest = text;
     while let Some((above, below)) = rest.split_once("\n```") {
         let (block, after) = below.split_once("\n```").expect("the code block is closed");
-        let (language, block) = block.split_once('\n').expect("a line");
+        let (_, block) = block.split_once('\n').expect("a line");
         let comment = above.lines().last().and_then(|line| {
             let line = line.strip_prefix("<!-- ")?;
             line.strip_suffix(" -->")
         });
-        found.push((comment, language, block));
+        found.push((comment, block));
         rest = after;
     }
     found
@@ -182,18 +182,12 @@ fn code_on_a_page_is_in_its_file() {
     };
     for name in manual() {
         let text = page(&name);
-        for (file, language, block) in code(&text) {
-            let Some(file) = file else {
-                let is_doctest = name == "README.md" && language == "rust";
-                assert!(
-                    is_doctest || !language.starts_with("rust"),
-                    "{name}: a Rust code block must name its source file in a comment above \
-                     it:\n{block}"
-                );
-                continue;
-            };
+        for (file, block) in code(&text) {
+            let Some(file) = file else { continue };
             let source = page(file);
-            let source: Vec<&str> = source.lines().collect();
+            // A page may show a test that fails, which its source file expects.
+            let is_shown = |line: &&str| !line.starts_with("#[should_panic");
+            let source: Vec<&str> = source.lines().filter(is_shown).collect();
             let block = lines(block);
             let mut windows = source.windows(block.len());
             assert!(
