@@ -1,4 +1,4 @@
-//! The examples of docs/library/engine-testing.md.
+//! Runs scripted faults, as docs/library/engine-testing.md describes them.
 
 use crate::engine;
 use evenkeel_testing::{Fault, Simulation, shared};
