@@ -37,4 +37,4 @@
 //! # }
 //! ```
 
-pub use evenkeel_runtime::autoscale::*;
+pub use evenkeel_runtime::autoscale::{Autoscaler, Load, Needed};

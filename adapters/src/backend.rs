@@ -78,4 +78,7 @@
 //! - A job that is running at a poll can end a backoff, even if its run time later shows that it
 //!   failed during startup.
 
-pub use evenkeel_backend::*;
+pub use evenkeel_backend::{
+    Backend, BackendCluster, End, Error, ErrorKind, Feature, Job, JobState, JobTemplate, Launch,
+    Options, async_trait,
+};

@@ -8,4 +8,6 @@
 //! assert_eq!((what, remedy), ("a resource quota is full", "raise it, or lower the target"));
 //! ```
 
-pub use evenkeel_runtime::explanations::*;
+pub use evenkeel_runtime::explanations::{
+    brief, fallback, finding, label, problem, reason, rule, unmet,
+};

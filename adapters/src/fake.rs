@@ -17,8 +17,9 @@
 //! - at random, with the rates in [`FaultProfile`].
 //!
 //! [`World::changes_after`] returns what really happened. Without an async runtime, use `World`
-//! directly: [`World::advance`] moves the clock, and [`World::execute`], [`World::listing`],
-//! [`World::watch_open`], [`World::watch_poll`] and [`World::lease`] implement the port's requests.
+//! directly: [`World::advance`] moves the clock, and [`World::submit`], [`World::list_pods`],
+//! [`World::open_pod_watch`], [`World::next_watch_event`] and [`World::lease`] implement the port's
+//! requests.
 //!
 //! # Simulating workers
 //! [`FakeCluster::play`] runs a future of yours in place of each executor's program:
@@ -91,4 +92,9 @@
 //! - A second API server with a stale view, except for lists ([`World::listing_at`]). Watches
 //!   receive events immediately.
 
-pub use evenkeel_fake::*;
+pub use evenkeel_fake::{
+    Answer, Api, ClaimList, DeleteOptions, Disruption, Endings, Entry, Event, Exit, FakeCluster,
+    Fault, FaultProfile, Kind, ListOptions, ListRefused, Namespace, NodeState, Pages,
+    ParseValueError, Patch, Percent, PodChange, PodList, Quota, Rate, Rejection, Resize, Sidecar,
+    StartFault, Stopping, Verb, WatchId, Webhook, World, WorldConfig,
+};

@@ -13,4 +13,11 @@
 //! # Ok::<(), evenkeel::file::FileError>(())
 //! ```
 
-pub use evenkeel_file::*;
+pub use evenkeel_file::{
+    Amount, AvoidNodesKey, Bound, Bytes, ClaimKeys, ClusterKind, ConfigKeys, Document, Duration,
+    Factor, FallbackKeys, FileError, FixedRamp, FleetFile, FleetKeys, GroupFile, GroupKeys,
+    IdleTimeout, InheritEnv, MOST_EXECUTORS, MaxDeletes, MemoryStepKeys, MoreKeys, OnMaxIdle,
+    OrNever, PoolSizeKeys, Position, QuantityText, RampKey, ResizeKeys, ResourceKeys, RollKeys,
+    ScaleDown, Share, documents, from_yaml, keys, parse, parse_for, parse_with_keys, read,
+    read_for,
+};

@@ -18,4 +18,9 @@
 //! }
 //! ```
 
-pub use evenkeel_http::*;
+#[cfg(feature = "openapi")]
+pub use evenkeel_http::openapi;
+pub use evenkeel_http::{
+    Certificate, CertificateError, Options, PoolUser, ServeError, Server, TokenReviewer,
+    serve_metrics,
+};

@@ -7,4 +7,4 @@
 //! assert_eq!(json::notice(&Notice::Halted), serde_json::json!({"notice": "halted"}));
 //! ```
 
-pub use evenkeel_runtime::json::*;
+pub use evenkeel_runtime::json::{action, notice, numbered_notice, status, warning};

@@ -38,5 +38,8 @@
 //! # }
 //! ```
 
-pub use evenkeel_kube::*;
-pub use evenkeel_kube_events::*;
+pub use evenkeel_kube::{
+    Client, ConnectError, KubeCluster, KubeOptions, OwnerError, Verdict, driver_pod,
+    missing_features,
+};
+pub use evenkeel_kube_events::{EventIntervals, Reporter};

@@ -4,7 +4,8 @@
 //! [`Handle`], and receives their lifecycle events from [`Running::events`]. The page of [`Handle`] has
 //! a complete example, and the [`runtime`] module shows how to handle each event.
 //!
-//! An ordinary engine imports everything from this root. Methods accept times as a
+//! An ordinary engine imports everything from this root. Any other item has one path, in the module
+//! of its topic. Methods accept times as a
 //! [`Duration`](std::time::Duration). The fields of a [`Config`] hold a [`Span`], which converts from
 //! and to a `Duration` with `into()`.
 //!
@@ -36,7 +37,6 @@
 //! | `file` | fleet files |
 //! | `http` | a control API for engines in other languages, and metrics; includes `file` and `timeline` |
 //! | `driver` | running a fleet file, as `evenkeel run` does; includes `fake` and `http` |
-//! | `operator` | the internals of `evenkeel operator`; includes `driver` and `kube`; not a stable API |
 //! | `timeline` | flight records rendered as HTML pages |
 //! | `openapi` | the generator of the control API's OpenAPI document; not a stable API |
 //!
@@ -51,6 +51,7 @@ compile_error!(
     "Evenkeel's `process` feature requires Unix. Disable it; the other features don't need it."
 );
 
+pub mod api;
 pub mod autoscale;
 #[cfg(feature = "backend")]
 pub mod backend;
@@ -76,15 +77,7 @@ pub mod template;
 #[cfg(feature = "timeline")]
 pub mod timeline;
 
-pub use evenkeel_api as api;
 pub use evenkeel_core as core;
-pub use evenkeel_core::work;
-#[cfg(feature = "operator")]
-#[doc(hidden)]
-pub use evenkeel_operator as operator;
-// The command and the simulator use these.
-#[doc(hidden)]
-pub use evenkeel_runtime::{pool, status_lines as messages};
 
 #[cfg(feature = "fake")]
 #[doc(no_inline)]

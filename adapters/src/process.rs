@@ -34,4 +34,4 @@
 //! # }
 //! ```
 
-pub use evenkeel_process::*;
+pub use evenkeel_process::ProcessCluster;

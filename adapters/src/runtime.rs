@@ -27,11 +27,11 @@
 //! }
 //! ```
 //!
-//! Configure a fleet with [`Fleet::builder`] and start it on a cluster with
-//! [`FleetBuilder::start`]. Then send changes ([`Handle::scale`]) and reports through the handle,
-//! and read [`Running::events`] until [`Running::finished`] returns.
+//! Configure a fleet with [`Fleet::builder`](crate::Fleet::builder) and start it on a cluster with
+//! [`FleetBuilder::start`](crate::FleetBuilder::start). Then send changes ([`Handle::scale`](crate::Handle::scale)) and reports through the handle,
+//! and read [`Running::events`](crate::Running::events) until [`Running::finished`](crate::Running::finished) returns.
 //!
-//! A [`Diagnostic`] reports a condition that an operator should know about:
+//! A [`Diagnostic`](crate::Diagnostic) reports a condition that an operator should know about:
 //!
 //! ```
 //! use evenkeel::{Diagnostic, Event};
@@ -47,23 +47,11 @@
 //!   gets exactly one result.
 //! - The runtime does not queue actions or make scaling decisions.
 //! - Notices are buffered without limit if the engine reads them slowly.
-//! - A panic in the controller or an adapter makes [`Running::finished`] return an error.
+//! - A panic in the controller or an adapter makes [`Running::finished`](crate::Running::finished) return an error.
 //!
 //! The runtime's `tracing` targets start with `evenkeel::runtime`.
 
-#[doc(no_inline)]
-pub use crate::{
-    AddError, Closed, Diagnostic, Disruption, Event, Events, Fleet, FleetBuilder, GroupSpec,
-    Handle, NotReached, RunError, Running, ScaleError, StartError, WaitError, Warning,
-};
 pub use evenkeel_runtime::{
-    Budget, Flight, GroupError, Identity, Operation, ReasonSummary, Reasons, ReplayError, Replayed,
-    Sink, is_record, replay,
-};
-
-// The simulator and the command use these. Engines do not need them.
-#[doc(hidden)]
-pub use evenkeel_runtime::{
-    LeaseKeeper, LeaseStep, RequestMaker, Steps, always_ours, as_said, keeper_of, kept_targets,
-    memory_of, open_record, with_default_pod_names,
+    Budget, Flight, GroupError, Identity, Operation, ReasonSummary, ReplayError, Replayed, Sink,
+    is_record, replay,
 };

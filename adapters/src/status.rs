@@ -6,10 +6,14 @@
 //! // The response of `GET /v1/fleet`.
 //! let fleet: evenkeel::status::FleetStatus = serde_json::from_str(answer)?;
 //! for (name, group) in &fleet.groups {
-//!     println!("{name}: {} of {}", group.counting, group.target);
+//!     println!("{name}: {} of {}", group.current, group.desired);
 //! }
 //! # Ok(())
 //! # }
 //! ```
 
-pub use evenkeel_runtime::status::*;
+pub use evenkeel_runtime::pool::{PoolGroupStats, PoolStats, PoolUserStats};
+pub use evenkeel_runtime::status::{
+    Blocked, BlockedReason, FailingOperation, FallbackView, FleetStatus, GroupView, PoolWait,
+    ProblemView, ReasonView, SpentView, UnmetView,
+};

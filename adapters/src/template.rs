@@ -24,9 +24,5 @@
 
 pub use evenkeel_port::template::{
     CLAIM_PATH, ClaimMount, ClaimPathError, FieldPath, PodContext, PodTemplate, ShortResources,
-    ShortTemplate, Template, TemplateError, TemplateProblem, Templates, names, object, path,
+    ShortTemplate, Template, TemplateError, TemplateProblem, Templates, path,
 };
-
-// The simulation of engines uses this.
-#[doc(hidden)]
-pub use evenkeel_port::template::command::expand;

@@ -20,4 +20,7 @@
 //! }
 //! ```
 
-pub use evenkeel_timeline::*;
+pub use evenkeel_timeline::{
+    Builder, Change, End, GroupLine, Kind, Lane, LeftOut, Limits, Mark, Names, Page, Point,
+    Process, Request, Source, State, Step, Verdict, VerdictKind, WriteError, of_flight,
+};

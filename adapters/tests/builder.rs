@@ -2,9 +2,8 @@
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, template_of};
 use evenkeel::{
-    Fleet, FleetBuilder, PodTemplate,
+    Fleet, FleetBuilder, GroupSpec, PodTemplate,
     core::{Span, input::DesiredGroup},
-    runtime::GroupSpec,
     template::Templates,
 };
 use serde_json::json;

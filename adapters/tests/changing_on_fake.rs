@@ -2,11 +2,11 @@
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, template_of};
 use evenkeel::{
-    Fleet, PodTemplate,
+    AddError, Fleet, FleetBuilder, GroupSpec, PodTemplate, ScaleError,
     core::{ExecutorId, Span, input::Shutdown},
     fake::FakeCluster,
     port::{Cluster, LeaseRequest, ListParams},
-    runtime::{self, AddError, FleetBuilder, GroupError, GroupSpec, ScaleError},
+    runtime::{self, GroupError},
 };
 use serde_json::json;
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
@@ -162,7 +162,7 @@ async fn next_controller_continues_a_rollout() {
         .list(ListParams::default(), Duration::MAX)
         .await
         .expect("the request succeeds");
-    let pods = runtime::as_said(&lease.expect("the object exists"), pods).pods;
+    let pods = evenkeel_runtime::as_said(&lease.expect("the object exists"), pods).pods;
     for labels in pods.iter().map(|pod| &pod.labels) {
         let id: ExecutorId = labels
             .executor
@@ -224,7 +224,7 @@ async fn in_memory_record_keeps_newest_entries() {
             .expect("the record is enabled");
         let mut record = Vec::new();
         flight.write_to(&mut record).expect("memory");
-        let is_complete = runtime::open_record(&*record)
+        let is_complete = evenkeel_runtime::open_record(&*record)
             .expect("a record")
             .0
             .start

@@ -3,7 +3,7 @@
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, template_of};
 use evenkeel::{
-    Event, Fleet, PodTemplate, Running,
+    Diagnostic, Event, Fleet, PodTemplate, Running,
     core::{
         Span,
         config::{GroupConfig, ResourceIncrease},
@@ -13,7 +13,6 @@ use evenkeel::{
         plan::Unmet,
     },
     fake::{Exit, FakeCluster},
-    runtime::Diagnostic,
 };
 use serde_json::json;
 use std::{sync::Arc, time::Duration};

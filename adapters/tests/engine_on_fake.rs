@@ -3,13 +3,12 @@
 
 use crate::on_fake;
 use evenkeel::{
-    Event, Running,
+    Disruption, Event, Running,
     core::{
         Config, ExecutorId, Span,
         config::RollPolicy,
         output::{Cause, Notice},
     },
-    runtime::Disruption,
 };
 use std::time::Duration;
 use tokio::time::{Instant, timeout};

@@ -1,8 +1,8 @@
-//! Volume claims and in-place resizes on the fake cluster, through the shell (CLAIM, SIZE).
+//! Volume claims and in-place resizes on the fake cluster, through the runtime (CLAIM, SIZE).
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, template_of};
 use evenkeel::{
-    Event, Fleet, FleetBuilder, PodTemplate, Running,
+    Event, Fleet, FleetBuilder, PodTemplate, Running, StartError,
     core::{
         ExecutorId,
         config::{Claims, GroupConfig, Resize},
@@ -11,7 +11,7 @@ use evenkeel::{
         plan::{Finding, Unmet},
     },
     fake::{FakeCluster, Kind, Quota, Verb},
-    runtime::{GroupError, StartError},
+    runtime::GroupError,
     template::ClaimPathError,
 };
 use serde_json::{Value, json};

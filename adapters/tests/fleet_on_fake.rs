@@ -1,12 +1,11 @@
-//! Full fleet lifecycles on the fake cluster, through the shell, in virtual time.
+//! Full fleet lifecycles on the fake cluster, through the runtime, in virtual time.
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, start, template};
 use evenkeel::{
-    Event, Fleet,
+    Event, Fleet, ScaleError, StartError,
     core::{ExecutorId, input::Shutdown, output::Notice},
     fake::{FakeCluster, FaultProfile, World, WorldConfig},
     port::{Cluster, LeaseError, LeaseRequest},
-    runtime::{ScaleError, StartError},
 };
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 

@@ -2,14 +2,13 @@
 
 use crate::on_fake::{no_engine, shut_down, template};
 use evenkeel::{
-    Event, Fleet, Running,
+    Diagnostic, Event, Fleet, Running,
     core::{
         Config, Span,
         config::{GangSize, GroupConfig},
         input::Shutdown,
     },
     fake::{FakeCluster, FaultProfile, World, WorldConfig},
-    runtime::Diagnostic,
 };
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep, timeout};

@@ -2,12 +2,11 @@
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, template};
 use evenkeel::{
-    Event, Fleet, Running,
+    Diagnostic, Event, Fleet, Running,
     api::pod::OwnerReference,
     core::{input::Failure, plan::Unmet},
     fake::FakeCluster,
     port::{Cluster, Ownership, Wrapper, async_trait},
-    runtime::Diagnostic,
 };
 use std::{
     sync::{Arc, Mutex},

@@ -3,9 +3,9 @@
 
 use crate::{http::serve, on_fake::template};
 use evenkeel::{
+    GroupSpec,
     core::config::GroupConfig,
     http::{Options, PoolUser},
-    runtime::GroupSpec,
 };
 use serde_json::{Value, json};
 use std::{net::SocketAddr, time::Duration};

@@ -2,10 +2,9 @@
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, template_of};
 use evenkeel::{
-    Fleet, PodTemplate, Running,
+    Fleet, GroupSpec, PodTemplate, Running,
     core::plan::Reason,
     fake::{FakeCluster, Quota, World, WorldConfig},
-    runtime::GroupSpec,
 };
 use serde_json::json;
 use std::{sync::Arc, time::Duration};

@@ -2,7 +2,7 @@
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, template};
 use evenkeel::{
-    Fleet, FleetBuilder, Running,
+    Diagnostic, Fleet, FleetBuilder, GroupSpec, Running,
     api::pod::OwnerReference,
     core::{
         Span,
@@ -12,7 +12,6 @@ use evenkeel::{
     },
     fake::FakeCluster,
     port::{Cluster, Lease, LeaseError, LeaseRequest, Request, Wrapper},
-    runtime::{Diagnostic, GroupSpec},
 };
 use std::{
     collections::BTreeSet,

@@ -143,7 +143,7 @@ async fn state_of_version_0_1_is_adopted() {
 fn flight_record_that_starts_with_a_controller_of_0_1_replays() {
     let compressed = include_bytes!("left-by/0.1-flight.jsonl.gz");
     let record = || BufReader::new(GzDecoder::new(&compressed[..]));
-    let (head, _) = runtime::open_record(record()).expect("a flight record");
+    let (head, _) = evenkeel_runtime::open_record(record()).expect("a flight record");
     assert!(head.start.is_some());
     let replayed = runtime::replay(record()).expect("the replay matches");
     assert_eq!(replayed.steps, 59);
@@ -155,7 +155,7 @@ fn flight_record_that_starts_with_a_controller_of_0_1_replays() {
 fn flight_record_replays_under_its_own_rules() {
     let compressed = include_bytes!("left-by/0.1-refusals.jsonl.gz");
     let record = || BufReader::new(GzDecoder::new(&compressed[..]));
-    let (head, _) = runtime::open_record(record()).expect("a flight record");
+    let (head, _) = evenkeel_runtime::open_record(record()).expect("a flight record");
     assert_eq!(head.config.rules_version, 0);
     let replayed = runtime::replay(record()).expect("the replay matches");
     assert_eq!(replayed.steps, 30);

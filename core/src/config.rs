@@ -123,7 +123,7 @@ pub struct ScaleUpConfig {
     /// Maximum number of concurrent creates (GROW-4). All other actions share a separate limit of
     /// the same size.
     pub max_in_flight: u32,
-    /// Time within which the shell must report the outcome of each action (GROW-4).
+    /// Time within which the runtime must report the outcome of each action (GROW-4).
     pub request_timeout: Span,
     /// Maximum delay before a failed request is retried (SEE-4, GROW-4). The delay starts at one
     /// second and doubles.

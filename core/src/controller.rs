@@ -1,18 +1,5 @@
 //! The sans-I/O controller. It owns the snapshot, the desired state and the config, assigns action
 //! IDs, and decides when to list and watch.
-//!
-//! Pass every input to [`Controller::observe`] with its arrival time, then take all outputs with
-//! [`Controller::poll`]. If no other input arrives before [`Controller::wake_at`], call `observe`
-//! with [`Input::Wake`]. `examples/controller.rs` is a complete loop.
-//!
-//! The controller acts once it has the [complete desired state](crate::Desired::to_change), the
-//! lease and a list. It requests the last two itself. Its first creates come before its
-//! [`Output::Watch`], so a watch must deliver all changes after the requested revision, including
-//! past ones. A list result or watch event is ignored unless it has the id of an open request.
-//!
-//! The controller is deterministic: the same inputs produce the same outputs. After `observe`,
-//! [`reconcile`](crate::reconcile()) on its snapshot yields no further actions or notices. It never
-//! fails, and never panics on invalid input.
 
 use crate::{
     config::{Config, GroupConfig},
@@ -35,6 +22,19 @@ use std::{
 };
 
 /// The state machine that manages one fleet. It consumes [`Input`]s and produces [`Output`]s.
+///
+/// Pass every input to [`Controller::observe`] with its arrival time, then take all outputs with
+/// [`Controller::poll`]. If no other input arrives before [`Controller::wake_at`], call `observe`
+/// with [`Input::Wake`]. `examples/controller.rs` is a complete loop.
+///
+/// The controller acts once it has the [complete desired state](crate::Desired::to_change), the
+/// lease and a list. It requests the last two itself. Its first creates come before its
+/// [`Output::Watch`], so a watch must deliver all changes after the requested revision, including
+/// past ones. A list result or watch event is ignored unless it has the id of an open request.
+///
+/// The controller is deterministic: the same inputs produce the same outputs. After `observe`,
+/// [`reconcile`](crate::reconcile()) on its snapshot yields no further actions or notices. It never
+/// fails, and never panics on invalid input.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Controller {
     pub(crate) config: Config,

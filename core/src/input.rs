@@ -44,7 +44,7 @@ pub struct DesiredGroup {
     /// The highest target that will be requested, used for the failure budget (FAIL-1). Defaults to
     /// the highest target so far.
     pub maximum: Option<u64>,
-    /// The hash of the pod template; the shell holds the template itself.
+    /// The hash of the pod template; the runtime holds the template itself.
     pub template: u64,
 }
 
@@ -110,7 +110,7 @@ pub enum EngineReport {
 }
 
 impl EngineReport {
-    /// Name prefix of the metrics that the shell derives from the cluster.
+    /// Name prefix of the metrics that the runtime derives from the cluster.
     pub const CLUSTER: &str = "cluster/";
 }
 

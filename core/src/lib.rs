@@ -36,7 +36,7 @@
 #![forbid(unsafe_code)]
 
 pub mod config;
-pub mod controller;
+mod controller;
 pub mod defaults;
 #[doc(hidden)]
 pub mod display;
@@ -54,7 +54,7 @@ mod reconcile;
 mod rules;
 pub mod service;
 mod snapshot;
-pub mod types;
+mod types;
 mod validate;
 pub mod work;
 
@@ -66,7 +66,10 @@ pub use plan::{Plan, Status};
 pub use reconcile::{Desired, reconcile};
 pub use rules::cost::Spent;
 pub use snapshot::{Change, ExecutorState, Snapshot};
-pub use types::{ActionId, ExecutorId, Group, Name, RequestId, Revision, Span, Time, Uid};
+pub use types::{
+    ActionId, ExecutorId, Group, ID_PART_MAX, Name, ParseExecutorIdError, RequestId, Revision,
+    Span, Time, Uid,
+};
 pub use validate::ConfigError;
 
 /// Returns whether a field has its default value, so that flight records can omit it.

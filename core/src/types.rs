@@ -66,7 +66,7 @@ impl From<Stamp> for Time {
     }
 }
 
-/// A signed time on the shell's clock. It is negative for objects that were created before this
+/// A signed time on the runtime's clock. It is negative for objects that were created before this
 /// controller started.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,

@@ -25,7 +25,7 @@ const CLOCK: &str = "the `Time` passed with every input";
 const ORDERED: &str = "BTreeMap and BTreeSet, or im's OrdMap and OrdSet";
 const INTEGERS: &str = "integers, such as milliseconds or percent";
 const REPORT: &str = "a notice, a finding or the status";
-const SHELL: &str = "an output that the shell executes";
+const SHELL: &str = "an output that the runtime executes";
 
 const BANS: [Ban; 25] = [
     ban("Instant", "use std::time::Instant;", CLOCK),

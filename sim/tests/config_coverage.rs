@@ -5,7 +5,7 @@ use evenkeel_sim::generate::{self, Mix, Size};
 use serde_json::{Map, Value};
 use std::collections::{BTreeMap, HashSet};
 
-/// Options that only the shell uses, so they do not affect the core's decisions.
+/// Options that only the runtime uses, so they do not affect the core's decisions.
 const SHELL_ONLY_OPTIONS: [&str; 1] = ["shrinking.protect_busy"];
 
 /// The values that test cases assign to each option of one config section.

@@ -2,13 +2,9 @@
 
 use crate::control_plane::{Admin, ControlPlane};
 use async_trait::async_trait;
-use evenkeel::{
-    api::answer::Refused,
-    core::Revision,
-    kube::{KubeCluster, shared::SharedConnection},
-    port::Cluster,
-};
+use evenkeel::{api::answer::Refused, core::Revision, kube::KubeCluster, port::Cluster};
 use evenkeel_conformance::conformance::{FLEET, Stage};
+use evenkeel_kube::shared::SharedConnection;
 use serde_json::{Value, json};
 use std::{sync::Arc, time::Duration};
 use tokio::sync::Mutex;

@@ -83,9 +83,14 @@ fn dependencies_point_inwards() {
         ("kube-events file timeline http", front_ends.clone()),
         ("driver", format!("{front_ends} http")),
         ("operator", format!("{front_ends} http driver")),
-        ("import sim", "evenkeel".to_owned()),
-        ("testing", "evenkeel sim".to_owned()),
-        ("cli", "evenkeel import".to_owned()),
+        // These take the items that the facade does not export from the crates behind it.
+        ("import", "evenkeel api port file operator".to_owned()),
+        ("sim", "evenkeel api backend file runtime".to_owned()),
+        ("testing", "evenkeel sim port".to_owned()),
+        (
+            "cli",
+            "evenkeel import api driver file operator runtime".to_owned(),
+        ),
     ];
     let metadata = metadata();
     for package in metadata.workspace_packages() {

@@ -2,7 +2,7 @@
 //! owners and request counts.
 
 use evenkeel::{
-    api::{answer::asks_for_restricted, owner::Owner},
+    api::owner::Owner,
     core::{
         ExecutorId, Group,
         config::EngineMode,
@@ -13,6 +13,7 @@ use evenkeel::{
     port::{AvoidedNodes, Cluster, LeaseError, LeaseRequest, LeaseSpec, ListParams, Request},
     template::{PodContext, PodTemplate, ShortTemplate},
 };
+use evenkeel_api::answer::asks_for_restricted;
 use evenkeel_tests::{
     control_plane::{
         Admin, ControlPlane, Webhook, assets, should_skip, should_skip_without_kubectl,

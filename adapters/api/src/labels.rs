@@ -72,7 +72,6 @@ pub fn selector(fleet: &str, all: bool) -> String {
 }
 
 /// Returns the annotations that set or remove the records of these reporters (SERVICE).
-#[doc(hidden)]
 #[must_use]
 pub fn reporter_annotations(
     changes: Option<&BTreeMap<Reporter, Option<u32>>>,
@@ -100,7 +99,6 @@ pub fn template_hash(value: &str) -> Option<u64> {
 }
 
 /// Returns whether the object with this metadata waits in a Kueue queue independently of its owner.
-#[doc(hidden)]
 #[must_use]
 pub fn is_queued_separately(metadata: &serde_json::Value) -> bool {
     !metadata["labels"][QUEUE].is_null() && metadata["annotations"][QUEUED_WITH_OWNER] != "true"

@@ -436,13 +436,11 @@ impl Known {
     }
 
     /// Records whether a pod or claim has an owner.
-    #[doc(hidden)]
     pub fn see_owners(&mut self, object: &super::pod::Metadata) {
         self.saw_ownerless |= super::stored::is_ownerless(object);
     }
 
     /// Returns whether a pod or claim without an owner was seen since the last call.
-    #[doc(hidden)]
     pub fn take_ownerless(&mut self) -> bool {
         std::mem::take(&mut self.saw_ownerless)
     }

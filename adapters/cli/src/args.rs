@@ -11,7 +11,7 @@ use clap::{
 use clap_complete::engine::ArgValueCandidates;
 use evenkeel::{
     core::Span,
-    file::{self, ClusterKind, Duration, FleetFile},
+    file::{ClusterKind, Duration, FleetFile},
     kube::KubeOptions,
 };
 use std::{net::SocketAddr, path::PathBuf};
@@ -646,7 +646,7 @@ pub enum Format {
 /// Returns a parser for file and directory paths. It expands `~` and variables that the shell left
 /// unexpanded, as in `--state=~/fleets`.
 pub fn path_parser() -> impl TypedValueParser<Value = PathBuf> {
-    PathBufValueParser::new().try_map(|path| file::expand_path(&path))
+    PathBufValueParser::new().try_map(|path| evenkeel_file::expand_path(&path))
 }
 
 /// Returns a parser like [`path_parser`] for a path that cannot be a standard stream. It rejects

@@ -5,7 +5,6 @@ use crate::{
     exit::{CliError, Exit},
     print,
 };
-use evenkeel::file;
 use evenkeel_import::{Generated, ImportError};
 use std::{
     fs::{OpenOptions, Permissions},
@@ -63,9 +62,9 @@ fn read(path: &Path) -> Result<(String, String), CliError> {
         let mut bytes = Vec::new();
         let read = io::stdin().read_to_end(&mut bytes);
         read.map_err(|error| format!("cannot read {name}: {error}"))?;
-        return Ok((name.to_owned(), file::decoded(&bytes, name)?));
+        return Ok((name.to_owned(), evenkeel_file::decoded(&bytes, name)?));
     }
-    Ok((path.display().to_string(), file::text(path)?))
+    Ok((path.display().to_string(), evenkeel_file::text(path)?))
 }
 
 /// Writes the text to the output file, or to standard output if there is none or it is `-`.

@@ -23,7 +23,7 @@ mod wait;
 
 use args::{Cli, Command};
 use clap::Parser;
-use evenkeel::file::stdio;
+use evenkeel_file::stdio;
 use exit::CliError;
 use std::process::ExitCode;
 

@@ -2,7 +2,7 @@
 //! needs.
 
 use evenkeel::core::plan::{Class, GroupStatus};
-pub use evenkeel::messages::*;
+pub use evenkeel_runtime::status_lines::*;
 use std::collections::BTreeMap;
 
 /// Returns the number of executors in a group that are not running yet.

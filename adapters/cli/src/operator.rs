@@ -6,14 +6,11 @@ use crate::{
     print,
     runtime::runtime,
 };
-use evenkeel::{
-    driver::command::{self, Metrics},
-    file::Bytes,
-    kube::KubeCluster,
-    operator::{self, OperatorError, Options, Tls},
-    template::FieldPath,
-};
+use evenkeel::{file::Bytes, kube::KubeCluster, template::FieldPath};
+use evenkeel_driver::command::{self, Metrics};
 use evenkeel_import::Document;
+use evenkeel_operator as operator;
+use evenkeel_operator::{OperatorError, Options, Tls};
 use std::{net::SocketAddr, path::PathBuf};
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -49,7 +46,7 @@ Exit status:
   2    invalid usage";
 
 /// The log filter of the operator, which has no other output, if none is given.
-pub const DEFAULT_LOG: &str = "evenkeel=warn,evenkeel::operator=info";
+pub const DEFAULT_LOG: &str = "evenkeel=warn,evenkeel_operator=info";
 
 /// Arguments of `evenkeel operator`.
 #[derive(Debug, clap::Args)]

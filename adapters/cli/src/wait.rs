@@ -6,7 +6,9 @@ use crate::{
     exit::{CliError, Exit},
     print,
 };
-use evenkeel::{api::waits::one_line, core::Span, kube::KubeOptions, operator::Progress};
+use evenkeel::{core::Span, kube::KubeOptions};
+use evenkeel_api::waits::one_line;
+use evenkeel_operator::Progress;
 use std::{
     path::PathBuf,
     thread::sleep,

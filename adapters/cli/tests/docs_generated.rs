@@ -218,7 +218,7 @@ fn simulation_page_is_up_to_date() {
 
 #[test]
 fn fleet_reference_is_up_to_date() {
-    let definition = evenkeel::operator::definition();
+    let definition = evenkeel_operator::definition();
     let fields = &definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"];
     let page = ["spec", "status"].map(|name| field_sections(name, &fields[name]));
     check_page("fleet-reference.md", &page.concat());

@@ -1,11 +1,8 @@
 //! Runs a fleet file: opens its cluster, serves the control API, applies edits, and decides when the
 //! run ends. `evenkeel::driver` has an example.
 
-#[doc(hidden)]
 pub mod api;
-#[doc(hidden)]
 pub mod cluster;
-#[doc(hidden)]
 pub mod command;
 mod definition;
 mod lifecycle;
@@ -13,9 +10,7 @@ mod metrics;
 mod options;
 mod record;
 mod reload;
-#[doc(hidden)]
 pub mod reported;
-#[doc(hidden)]
 pub mod settings;
 mod tally;
 mod updates;

@@ -51,6 +51,7 @@ impl ReportedFleet {
         })
     }
 
+    /// Returns the fleet's handle.
     pub fn handle(&self) -> &Handle {
         &self.running.handle
     }

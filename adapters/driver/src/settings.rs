@@ -3,7 +3,7 @@
 
 use evenkeel_core::Group;
 use evenkeel_file::{FleetFile, FleetKeys};
-use evenkeel_runtime::{AddError, Fleet, FleetBuilder, GroupSpec, Handle};
+use evenkeel_runtime::{AddError, Fleet, FleetBuilder, GroupSpec, Handle, Internals};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The settings of a fleet file, without its text.
@@ -110,7 +110,7 @@ impl Settings {
                 Some(_) if is_same => continue,
                 Some(before) => fleet.amend_group(group.clone(), &before, after),
                 None => fleet.set_group(group.clone(), after).map(|()| {
-                    fleet.record_configured_target(group.clone(), new.target(group));
+                    Internals(&fleet).record_configured_target(group.clone(), new.target(group));
                 }),
             };
             if let Err(error @ AddError::Group(_)) = changed {

@@ -1,7 +1,7 @@
 //! Value types of fleet files and their parsers: durations, numbers and quantities.
 
 use evenkeel_api::quantity::{ParseQuantityError, Quantity};
-use evenkeel_core::{Span, types::ID_PART_MAX};
+use evenkeel_core::{ID_PART_MAX, Span};
 use serde::{
     Deserialize, Deserializer,
     de::{Error, MapAccess, Unexpected, Visitor, value::MapAccessDeserializer},

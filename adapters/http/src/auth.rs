@@ -13,7 +13,10 @@ use axum::{
     response::Response,
 };
 use evenkeel_core::{ExecutorId, Name};
-use evenkeel_runtime::token::{ExecutorTokens, constant_time_eq};
+use evenkeel_runtime::{
+    Internals,
+    token::{ExecutorTokens, constant_time_eq},
+};
 use std::{
     fmt,
     net::{IpAddr, SocketAddr},
@@ -79,14 +82,14 @@ const POOL_ACTIONS: [&str; 2] = ["standby", "confirm"];
 /// must not influence how the fleet treats it: a failure after an `idle` report would count against
 /// the pool (POOL).
 async fn require_outside_pool(api: &Api, executor: ExecutorId) -> Result<(), Problem> {
-    let (pools, groups) = api.handle.count_pools();
+    let (pools, groups) = Internals(&api.handle).count_pools();
     if pools == 0 {
         return Ok(());
     }
     if pools < groups {
         let snapshot = api.handle.snapshot().await?;
         match snapshot.executor(executor) {
-            Some(known) if api.handle.is_pool(known.group()) => {}
+            Some(known) if Internals(&api.handle).is_pool(known.group()) => {}
             None if !snapshot.is_acting() => {
                 let reason =
                     format!("the group of executor {executor} is not known yet; try again");

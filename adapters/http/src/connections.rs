@@ -37,6 +37,7 @@ pub struct LimitedListener<L> {
 }
 
 impl<L> LimitedListener<L> {
+    /// Limits the connections that `listener` accepts.
     pub fn new(listener: L) -> Self {
         let slots = Arc::default();
         Self { listener, slots }

@@ -60,7 +60,6 @@ pub(super) mod generated {
 
     /// Generates the document from the handlers, and adds the security scheme and a default error
     /// response to every operation.
-    #[doc(hidden)]
     #[must_use]
     pub fn document() -> Value {
         let mut document = serde_json::to_value(Handlers::openapi()).expect("JSON");

@@ -10,7 +10,7 @@ use axum::{
     extract::{State, rejection::JsonRejection},
     http::StatusCode,
 };
-use evenkeel_runtime::{Disruption, HireReport};
+use evenkeel_runtime::{Disruption, HireReport, Internals};
 use serde::Deserialize;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -153,7 +153,7 @@ pub(super) async fn pool_wait(
         responded: report.responded,
         wait: report.wait.map(|wait| (wait.reason, wait.message)),
     };
-    no_content(api.handle.report_hire(executor, report).await)
+    no_content(Internals(&api.handle).report_hire(executor, report).await)
 }
 
 /// Report an executor's metrics by name: `memory` in bytes, `tasks` completed so far, or any metric

@@ -13,11 +13,9 @@ use axum::{
     http::StatusCode,
 };
 use evenkeel_core::{Group, input::DesiredChange};
-use evenkeel_file::{
-    self as file,
-    running::{FleetContext, parse_group},
-};
-use evenkeel_runtime::{AddError, kill_requests};
+use evenkeel_file as file;
+use evenkeel_file::running::{FleetContext, parse_group};
+use evenkeel_runtime::{AddError, Internals, kill_requests};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
@@ -82,21 +80,21 @@ pub(super) async fn set(
         if has_target && target.is_none() {
             return Err(unprocessable("target: expected an integer, found null"));
         }
-        let result = api.handle.scale_with_removals(group, target, removals);
+        let result = Internals(&api.handle).scale_with_removals(group, target, removals);
         // Respond only once the target would survive a crash of this driver.
         api.handle.flush_targets().await;
         return no_content(result);
     }
     peer.require_trusted(&api, "this request controls which commands run")?;
     let keys = Value::Object(body).to_string();
-    let (config, main_container, processes) = api.handle.group_context();
+    let (config, main_container, processes) = Internals(&api.handle).group_context();
     let context = FleetContext {
         config: &config,
         main_container,
         processes,
     };
     let spec = parse_group(&keys, &group, context).map_err(unprocessable)?;
-    let result = api.handle.set_group_with_removals(group, spec, removals);
+    let result = Internals(&api.handle).set_group_with_removals(group, spec, removals);
     api.handle.flush_targets().await;
     no_content(result)
 }

@@ -3,7 +3,6 @@
 
 mod api_problems;
 mod auth;
-#[doc(hidden)]
 pub mod connections;
 mod dashboard;
 mod document;
@@ -17,20 +16,15 @@ mod log;
 mod metrics_port;
 mod notices;
 mod past;
-#[doc(hidden)]
 pub mod peer;
 mod pool;
 mod pool_metrics;
-#[doc(hidden)]
 pub mod problem;
 mod reports;
-#[doc(hidden)]
 pub mod slots;
-#[doc(hidden)]
 pub mod tls;
 mod token_review;
 mod users;
-#[doc(hidden)]
 pub mod work;
 
 /// Used by the test that checks that `openapi.json` is up to date.
@@ -42,7 +36,7 @@ pub use tls::{Certificate, CertificateError};
 pub use token_review::TokenReviewer;
 pub use users::PoolUser;
 
-pub use evenkeel_runtime::pool::{PoolGroupStats, PoolStats, PoolUserStats};
+use evenkeel_runtime::pool::PoolStats;
 
 use api_problems::ApiProblems;
 use auth::{Auth, Tokens};

@@ -6,7 +6,7 @@ use axum::{
     extract::{ConnectInfo, State},
 };
 use evenkeel_core::{Time, output::Why};
-use evenkeel_runtime::{explanations, json::variant_name};
+use evenkeel_runtime::{Internals, explanations, json::variant_name};
 use evenkeel_timeline::{End, Page};
 use serde::Serialize;
 use std::{collections::BTreeMap, time::Instant};
@@ -202,7 +202,7 @@ struct RefusedMemory {
 pub(super) async fn all(State(api): State<Api>) -> Result<Json<Executors>, Problem> {
     let snapshot = api.handle.snapshot().await?;
     let now = api.handle.now();
-    let waiting = api.handle.waiting_for_pool(&snapshot);
+    let waiting = Internals(&api.handle).waiting_for_pool(&snapshot);
     let listed = snapshot.executors().filter_map(|(id, executor)| {
         let memory_env = executor.memory_env();
         let memory_env = memory_env.map(|(name, value)| (name.clone(), value.clone()));

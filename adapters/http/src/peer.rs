@@ -23,6 +23,7 @@ pub struct Peer {
     /// The client's and the server's address, for TCP connections.
     addresses: Option<(SocketAddr, SocketAddr)>,
     pub(super) long_streams: LongStreams,
+    /// The connection's slot.
     pub slot: Arc<Slot>,
     /// Whether the client runs as the server's user. Cached, because the kernel's socket tables can
     /// be large.

@@ -22,6 +22,7 @@ pub struct Problem {
 }
 
 impl Problem {
+    /// Returns an error response with this status code.
     pub fn new(status: StatusCode, detail: impl Into<String>) -> Self {
         Self {
             status: status.as_u16(),
@@ -30,6 +31,7 @@ impl Problem {
         }
     }
 
+    /// Returns a 404 response.
     pub fn not_found(detail: impl Into<String>) -> Self {
         Self::new(StatusCode::NOT_FOUND, detail)
     }

@@ -34,8 +34,11 @@ const MIN_LIFETIME: Duration = Duration::from_millis(50);
 /// The authenticated client of a connection.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Client {
+    /// The fleet's owner.
     Owner,
+    /// One executor.
     Executor(ExecutorId),
+    /// A user of a pool.
     User(Name),
 }
 

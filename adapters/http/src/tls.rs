@@ -95,7 +95,9 @@ impl fmt::Debug for Certificate {
 
 /// A listener whose connections use the certificate that is current when they are accepted.
 pub struct TlsListener {
+    /// The socket that accepts connections.
     pub listener: TcpListener,
+    /// The certificate for new connections.
     pub certificate: Arc<Mutex<Certificate>>,
 }
 
@@ -148,6 +150,7 @@ async fn reject_plain_http(mut stream: TcpStream) -> io::Result<()> {
 
 /// A TLS connection that completes its handshake on the first read or write.
 pub struct TlsConnection {
+    /// The address that the client has connected to.
     pub local_address: Option<SocketAddr>,
     state: State,
 }

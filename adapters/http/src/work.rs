@@ -15,7 +15,7 @@ use evenkeel_core::{
     observed::WorkReport,
     work::{WorkReply, WorkState},
 };
-use evenkeel_runtime::Handle;
+use evenkeel_runtime::{Handle, Internals};
 
 /// Report the state of a self-reporting worker, and ask whether it may take tasks
 ///
@@ -41,14 +41,14 @@ pub(super) async fn report(
 /// Applies the report of an authenticated client.
 pub async fn reply(handle: &Handle, report: WorkReport) -> Result<&'static str, Problem> {
     let executor = report.executor;
-    match handle.answer_work(report).await? {
+    match Internals(&handle).answer_work(report).await? {
         WorkReply::Continue => Ok("continue"),
         WorkReply::Stop => Ok("stop"),
         WorkReply::NotEnabled => {
             let snapshot = handle.snapshot().await?;
             let known = snapshot.executor(executor);
             Err(
-                match known.is_some_and(|known| handle.is_pool(known.group())) {
+                match known.is_some_and(|known| Internals(&handle).is_pool(known.group())) {
                     true => Problem::new(
                         StatusCode::FORBIDDEN,
                         "only the pool reports whether its executors are busy",
@@ -64,6 +64,7 @@ pub async fn reply(handle: &Handle, report: WorkReport) -> Result<&'static str, 
     }
 }
 
+/// Parses a worker's report from the query string of its request.
 pub fn parse_query(executor: ExecutorId, query: &str) -> Result<WorkReport, Problem> {
     let invalid = || {
         let reason = "the query must have state=idle, state=busy or state=drained, and may have \

@@ -10,7 +10,7 @@ use super::{
     submit,
 };
 use crate::spark::{ImportError, Setting, properties};
-use evenkeel::template::object;
+use evenkeel_port::template::object;
 use serde_json::Value;
 
 /// The detected content of an input file.

@@ -23,7 +23,9 @@ mod workloads;
 pub use spark::{ImportError, document::Document, keys_table as spark_keys_table};
 
 use content::Content;
-use evenkeel::{api::waits::one_line, file, template::object};
+use evenkeel::file;
+use evenkeel_api::waits::one_line;
+use evenkeel_port::template::object;
 use input::Omissions;
 use serde_json::Value;
 use spark::Setting;

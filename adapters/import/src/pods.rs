@@ -10,7 +10,7 @@ use crate::spark::{
     document::{Document, path},
     fleet_name,
 };
-use evenkeel::api::waits::one_line;
+use evenkeel_api::waits::one_line;
 use serde_json::Value;
 
 /// A Kubernetes object and the groups derived from it.

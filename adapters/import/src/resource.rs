@@ -5,12 +5,10 @@ use crate::spark::{
     ImportError,
     document::{Document, path},
 };
-use evenkeel::{
-    api::waits::one_line,
-    file,
-    operator::{GROUP, adapt_template, spec_from_file, validate},
-    template::object,
-};
+use evenkeel::file;
+use evenkeel_api::waits::one_line;
+use evenkeel_operator::{GROUP, adapt_template, spec_from_file, validate};
+use evenkeel_port::template::object;
 use serde_json::{Value, json};
 
 /// The annotations that describe the original object's own history.

@@ -2,7 +2,7 @@
 
 use super::{input::Field, items};
 use crate::spark::document::ensure_map;
-use evenkeel::template::object;
+use evenkeel_port::template::object;
 use serde_json::{Value, json};
 
 /// Reads a pod template, without the fields that a group's template may not have.

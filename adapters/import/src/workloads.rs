@@ -6,7 +6,7 @@ use super::{
     pods::{Group, Object},
     template,
 };
-use evenkeel::template::object;
+use evenkeel_port::template::object;
 use serde_json::{Value, json};
 
 /// The fields of a Job that have no equivalent, each with the reason.

@@ -20,7 +20,7 @@ use self::{
 use evenkeel_api::pod::OwnerReference;
 use evenkeel_core::{Status, output::Notice};
 use evenkeel_kube::{KubeCluster, events::EventWriter};
-use evenkeel_runtime::{Event, Handle};
+use evenkeel_runtime::{Event, Handle, Internals};
 use std::{sync::Arc, time::Duration};
 use tokio::{
     sync::{mpsc, watch},
@@ -74,7 +74,7 @@ impl Reporter {
             writer,
             handle.status(),
             observations_rx,
-            handle.refusals(),
+            Internals(&handle).refusals(),
             Throttle::new(pace),
         );
         let task = tokio::spawn(task.in_current_span());

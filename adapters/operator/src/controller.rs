@@ -31,7 +31,7 @@ use evenkeel_driver::{
     cluster::Backend, reported::ReportedFleet, settings::changed_immutable_keys,
 };
 use evenkeel_port::{Cluster, ListParams, template, util::lock};
-use evenkeel_runtime::{Event, Handle, Identity};
+use evenkeel_runtime::{Event, Handle, Identity, Internals};
 use kube::ResourceExt;
 use serde_json::json;
 use std::{
@@ -209,7 +209,7 @@ impl Controller {
         (self.sigterm).on_spec(Some(outgoing.sigterm()), self.spec.sigterm());
         // Creates of the outgoing template may still be retried.
         let kept: Vec<_> = self.spec.templates().chain([outgoing.template()]).collect();
-        self.handle().retain_templates(&kept);
+        Internals(self.handle()).retain_templates(&kept);
         Ok(())
     }
 
@@ -286,7 +286,7 @@ impl Controller {
         let is_migrating = self.adopt_legacy_pods(&snapshot);
         self.update_sources(&snapshot);
         for report in self.sigterm.due(&snapshot) {
-            let _ = self.handle().send_work(report);
+            let _ = Internals(self.handle()).send_work(report);
         }
         self.endpoint.retain(|id| snapshot.executor(*id).is_some());
         let latest = self.spec.probe.as_ref();

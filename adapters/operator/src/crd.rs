@@ -6,7 +6,7 @@ use super::{
     resource::FleetResource,
     settings::{Setting, settings, with_spec_names},
 };
-use evenkeel_core::types::ID_PART_MAX;
+use evenkeel_core::ID_PART_MAX;
 use kube::CustomResourceExt;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Value, json};

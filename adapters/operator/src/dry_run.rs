@@ -3,7 +3,7 @@
 
 use super::settings::{GROUP, Spec};
 use evenkeel_api::waits::one_line;
-use evenkeel_core::{ExecutorId, types::ID_PART_MAX};
+use evenkeel_core::{ExecutorId, ID_PART_MAX};
 use evenkeel_kube::KubeCluster;
 use evenkeel_port::template::PodContext;
 use std::time::Duration;

@@ -10,7 +10,7 @@ use evenkeel_core::{
     observed::RecordedState,
     operator::probes::{Answer, Drain, Intake, Probes, Request, Target},
 };
-use evenkeel_runtime::Handle;
+use evenkeel_runtime::{Handle, Internals};
 use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
 use tokio::task::JoinSet;
 
@@ -143,7 +143,7 @@ impl Prober {
         };
         let now = self.pods.context.now();
         if let Some(report) = self.probes.finish(now, &snapshot, &request, answer) {
-            let _ = handle.send_work(report.with_load(load));
+            let _ = Internals(&handle).send_work(report.with_load(load));
         }
         let (Err(failure), Some(worker)) = (result, snapshot.executor(id)) else {
             return drop(self.errors.remove(&id));

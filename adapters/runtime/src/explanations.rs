@@ -301,7 +301,6 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
 }
 
 /// Explains why a memory size was given up (MORE).
-#[doc(hidden)]
 pub fn refused_memory(refused: &RefusedMemory) -> String {
     let problem = match refused.why {
         MemoryRefusal::Rejected => "was rejected",
@@ -410,7 +409,6 @@ pub const fn rule(why: Why) -> &'static str {
 }
 
 /// Returns all reasons and all findings, each as its JSON name with its explanation and remedy.
-#[doc(hidden)]
 pub fn all_explanations() -> [Vec<(String, (&'static str, &'static str))>; 2] {
     use crate::json::variant_name;
     let findings = findings();

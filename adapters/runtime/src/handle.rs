@@ -10,12 +10,12 @@ use super::{
     reporting::pending_reasons::PendingReasons,
     task::{clock::Clock, message::Message, pool_pods::SharedPoolPods},
 };
+use crate::Internals;
 use evenkeel_core::{
-    ActionId, ExecutorId, Group, Name, Status,
+    ActionId, ExecutorId, Group, ID_PART_MAX, Name, Status,
     input::{DesiredChange, EngineReport, KillReason, Shutdown},
     observed::{Input, Outcome},
     output::{Action, Cause, Notice},
-    types::ID_PART_MAX,
 };
 use evenkeel_port::Cluster;
 use futures::{
@@ -302,7 +302,7 @@ impl Handle {
     /// # Errors
     /// Fails if the fleet has ended, the group does not exist, or the target is too large.
     pub fn scale(&self, group: impl Into<Group>, target: u64) -> Result<(), ScaleError> {
-        self.scale_with_removals(group.into(), Some(target), DesiredChange::default())
+        Internals(self).scale_with_removals(group.into(), Some(target), DesiredChange::default())
     }
 
     /// Reports that an executor has connected or reconnected to the engine. If the executor is

@@ -102,7 +102,6 @@ pub fn status(status: &Status) -> Value {
 }
 
 /// Returns the name that an enum variant has in JSON.
-#[doc(hidden)]
 pub fn variant_name(value: &impl Serialize) -> String {
     match to_json(value) {
         Value::String(name) => name,

@@ -12,21 +12,19 @@ mod diagnostic;
 mod drop_guard;
 pub mod explanations;
 mod groups;
+mod internals;
 pub mod json;
 mod lease;
 mod pod_names;
-#[doc(hidden)]
 pub mod pool;
 mod published;
 mod query;
 mod record;
 mod reporting;
 pub mod status;
-#[doc(hidden)]
 pub mod status_lines;
 mod task;
 #[cfg(feature = "tokens")]
-#[doc(hidden)]
 pub mod token;
 
 pub use builder::{Fleet, FleetBuilder, StartError};
@@ -41,13 +39,13 @@ pub use record::{
     buffer::Flight,
     flight::{ReplayError, Replayed, Sink, is_record, replay},
 };
-pub use reporting::pending_reasons::{ReasonSummary, Reasons};
+pub use reporting::pending_reasons::ReasonSummary;
 
-// The other crates of Evenkeel use these. Engines do not need these.
-#[doc(hidden)]
+// The other crates of Evenkeel use these. The crate `evenkeel` does not export them.
 pub use self::{
     groups::{request::RequestMaker, rolls::as_said},
     handle::kill_requests,
+    internals::Internals,
     lease::{
         LeaseKeeper, LeaseStep, always_ours, checkpoint::memory_of, keeper_of,
         saved_targets::kept_targets,

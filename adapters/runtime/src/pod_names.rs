@@ -1,6 +1,6 @@
 //! Names pods by a prefix and their executor's number (GROW-3).
 //!
-//! The core and the rest of the shell know a pod only by its default name,
+//! The core and the rest of the runtime know a pod only by its default name,
 //! `<fleet>-exec-<incarnation>-<sequence>`. [`NumberedPods`] translates between that name and the
 //! pod's actual name at the port. An executor's number is stored in the Lease before it is used, so
 //! the actual name is also deterministic and never reused.

@@ -6,7 +6,10 @@ use super::{
     reporting::{costs, pending_reasons::Reasons},
     task::message::{Message, query},
 };
-use crate::status::{FleetStatus, GroupView, SpentView, group_views};
+use crate::{
+    Internals,
+    status::{FleetStatus, GroupView, SpentView, group_views},
+};
 use evenkeel_core::{ExecutorId, Group, Name, Snapshot, Spent, Status, Time};
 use evenkeel_port::util::{inspect, lock};
 use std::{collections::BTreeMap, sync::Arc};
@@ -77,45 +80,11 @@ impl Handle {
         group_views(status, &self.queued())
     }
 
-    /// Records the report of an executor that is an `evenkeel hire` process. Ignores the report of
-    /// an executor that has ended.
-    #[doc(hidden)]
-    pub async fn report_hire(
-        &self,
-        executor: ExecutorId,
-        report: super::HireReport,
-    ) -> Result<(), Closed> {
-        let snapshot = self.snapshot().await?;
-        let known = snapshot.executor(executor);
-        if known.is_some_and(|executor| !executor.has_ended()) {
-            self.pending_reasons
-                .with_pool_waits(|waits| waits.report(executor, report, self.now()));
-        }
-        Ok(())
-    }
-
-    /// Returns the executors in `snapshot` that wait for their pool.
-    #[doc(hidden)]
-    pub fn waiting_for_pool(&self, snapshot: &Snapshot) -> std::collections::BTreeSet<ExecutorId> {
-        self.pending_reasons
-            .with_pool_waits(|waits| waits.executors(snapshot, self.now()))
-    }
-
     /// Returns the number of executors in each group that are waiting in an admission queue, such
     /// as Kueue's.
     #[must_use]
     pub fn queued(&self) -> BTreeMap<Group, u64> {
         self.pending_reasons.queued()
-    }
-
-    /// Returns a function that reads the server's latest message for each group whose creates are
-    /// held. Unlike a handle, it does not keep the fleet running.
-    #[doc(hidden)]
-    pub fn refusals(
-        &self,
-    ) -> impl Fn() -> BTreeMap<(Group, evenkeel_core::plan::Unmet), String> + Send + use<> {
-        let pending_reasons = self.pending_reasons.clone();
-        move || pending_reasons.refusals()
     }
 
     /// Adds pending reasons, blocks, costs, excluded nodes and active fallbacks from `snapshot` to
@@ -208,5 +177,38 @@ impl Handle {
     /// The fleet has ended.
     pub async fn flight(&self) -> Result<Option<Flight>, Closed> {
         query(&self.inputs, Message::Flight).await
+    }
+}
+
+impl Internals<'_> {
+    /// Records the report of an executor that is an `evenkeel hire` process. Ignores the report of
+    /// an executor that has ended.
+    pub async fn report_hire(
+        &self,
+        executor: ExecutorId,
+        report: super::HireReport,
+    ) -> Result<(), Closed> {
+        let snapshot = self.snapshot().await?;
+        let known = snapshot.executor(executor);
+        if known.is_some_and(|executor| !executor.has_ended()) {
+            self.pending_reasons
+                .with_pool_waits(|waits| waits.report(executor, report, self.now()));
+        }
+        Ok(())
+    }
+
+    /// Returns the executors in `snapshot` that wait for their pool.
+    pub fn waiting_for_pool(&self, snapshot: &Snapshot) -> std::collections::BTreeSet<ExecutorId> {
+        self.pending_reasons
+            .with_pool_waits(|waits| waits.executors(snapshot, self.now()))
+    }
+
+    /// Returns a function that reads the server's latest message for each group whose creates are
+    /// held. Unlike a handle, it does not keep the fleet running.
+    pub fn refusals(
+        &self,
+    ) -> impl Fn() -> BTreeMap<(Group, evenkeel_core::plan::Unmet), String> + Send + use<> {
+        let pending_reasons = self.pending_reasons.clone();
+        move || pending_reasons.refusals()
     }
 }

@@ -26,22 +26,18 @@ use std::{
 
 const HTML: &str = include_str!("page.html");
 /// The page's HTML body, which the dashboard shares.
-#[doc(hidden)]
 pub const BODY: &str = include_str!("body.html");
 /// The colors and typography that all pages share.
-#[doc(hidden)]
 pub const THEME_CSS: &str = include_str!("look.css");
-#[doc(hidden)]
+/// The page's style sheet.
 pub const STYLE: &str = include_str!("page.css");
 /// Helper scripts that all pages share.
-#[doc(hidden)]
 pub const SHARED_SCRIPTS: [&str; 3] = [
     include_str!("script/theme.js"),
     include_str!("script/elements.js"),
     include_str!("script/bars.js"),
 ];
 /// The timeline's scripts, in dependency order.
-#[doc(hidden)]
 pub const SCRIPTS: [&str; 6] = [
     include_str!("script/data.js"),
     include_str!("script/marks.js"),

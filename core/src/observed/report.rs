@@ -110,7 +110,7 @@ impl WorkReport {
     }
 }
 
-/// A value that the shell observes in the cluster and reports for one executor.
+/// A value that the runtime observes in the cluster and reports for one executor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ClusterMetric {

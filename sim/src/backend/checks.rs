@@ -18,7 +18,7 @@ use super::{
     scheduler::{ActualJob, Scheduler},
 };
 use evenkeel::{
-    backend::{End, Feature, JobState, MemoryStorage, Options},
+    backend::{End, Feature, JobState, Options},
     core::{
         ActionId, Controller, ExecutorId, Span, Time, Uid,
         config::EngineMode,
@@ -27,6 +27,7 @@ use evenkeel::{
         output::{Action, Cause},
     },
 };
+use evenkeel_backend::MemoryStorage;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The error is the violated invariant and a description.

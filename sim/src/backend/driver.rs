@@ -4,7 +4,7 @@
 use super::{client::Client, plan::Plan};
 use crate::search::FLEET;
 use evenkeel::{
-    backend::{BackendCluster, MemoryStorage},
+    backend::BackendCluster,
     core::{
         ActionId, Controller, RequestId, Revision, Span, Time,
         input::Failure,
@@ -12,8 +12,10 @@ use evenkeel::{
     },
     fake::World,
     port::{Cluster, Lease, LeaseError, ListParams, Request},
-    runtime::{Identity, LeaseKeeper, LeaseStep},
+    runtime::Identity,
 };
+use evenkeel_backend::MemoryStorage;
+use evenkeel_runtime::{LeaseKeeper, LeaseStep};
 use futures::StreamExt as _;
 use jiff::Timestamp;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};

@@ -1,7 +1,7 @@
 //! Runs scenario files against the real controller in virtual time and checks every action.
 //!
 //! `file` and `values` define the file format, `settings` builds the controller's config, and
-//! `runner` executes the steps. `harness` stands in for the shell and the API server, `pods` holds
+//! `runner` executes the steps. `harness` stands in for the runtime and the API server, `pods` holds
 //! the cluster state, and `observed` compares the controller's output with the expectations.
 
 mod file;

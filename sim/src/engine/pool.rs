@@ -9,14 +9,12 @@
 //!   executor's exit, no hired executor is still running, and all other executors are available.
 
 use super::{Engine, EngineContext};
-use evenkeel::{
-    core::{
-        ExecutorId, Group, Span, Status, Time,
-        input::{DesiredChange, KillReason},
-        output::Notice,
-    },
-    pool::{Ask, HireId, Pool, RETURN, Step},
+use evenkeel::core::{
+    ExecutorId, Group, Span, Status, Time,
+    input::{DesiredChange, KillReason},
+    output::Notice,
 };
+use evenkeel_runtime::pool::{Ask, HireId, Pool, RETURN, Step};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,

@@ -101,7 +101,7 @@ impl Path {
     /// location and the problem.
     pub fn read(path: &std::path::Path) -> Result<Self, PathError> {
         let with_file_name = |reason: String| PathError(format!("{}: {reason}", path.display()));
-        let text = evenkeel::file::text(path).map_err(|error| PathError(error.to_string()))?;
+        let text = evenkeel_file::text(path).map_err(|error| PathError(error.to_string()))?;
         Self::parse(&text).map_err(|PathError(reason)| with_file_name(reason))
     }
 

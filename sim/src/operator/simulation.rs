@@ -384,7 +384,7 @@ impl Simulation {
         change
             .labels
             .extend(state.map(|it| (labels::STATE.to_owned(), Some(it))));
-        change.annotations = labels::reporter_annotations(patch.reporters.as_ref());
+        change.annotations = evenkeel_api::labels::reporter_annotations(patch.reporters.as_ref());
         let is_written = self.world.api(FLEET).patch(&name, &change).is_ok();
         if let Some(pod) = self.pods.get_mut(&patch.executor) {
             pod.is_recorded |= is_written && patch.state.is_some_and(RecordedState::has_reported);

@@ -31,9 +31,9 @@ use evenkeel::{
         output::Notice,
     },
     fake::{Exit, World, WorldConfig},
-    runtime::RequestMaker,
     template::Templates,
 };
+use evenkeel_runtime::RequestMaker;
 pub use heal::FleetSummary;
 pub(crate) use inject::ON_DEMAND;
 use network::{Network, ScheduledEvent};

@@ -14,8 +14,8 @@ use evenkeel::{
         output::{Action, LeaseOperation, Why},
     },
     port::{Lease, LeaseError, LeaseRequest, ListParams, Request},
-    runtime::{LeaseStep, always_ours},
 };
+use evenkeel_runtime::{LeaseStep, always_ours};
 use std::collections::VecDeque;
 
 /// The active network and API server faults. Each `Time` is the end of its fault.
@@ -177,7 +177,7 @@ impl Simulation {
         self.schedule(at, ScheduledEvent::Input { process, input });
     }
 
-    /// Sends the API request for an action, as the shell would.
+    /// Sends the API request for an action, as the runtime would.
     pub(super) fn send_write(
         &mut self,
         process: u32,

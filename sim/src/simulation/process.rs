@@ -11,8 +11,9 @@ use evenkeel::{
     },
     fake::{WatchId, World},
     port::{Lease, LeaseError},
-    runtime::{Identity, LeaseKeeper},
+    runtime::Identity,
 };
+use evenkeel_runtime::LeaseKeeper;
 use jiff::Timestamp;
 use std::collections::{BTreeMap, VecDeque};
 

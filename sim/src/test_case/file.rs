@@ -60,7 +60,7 @@ impl TestCase {
     /// Fails if the file cannot be read or is not a valid test case. The error names the file, the
     /// location and the problem.
     pub fn read(path: &Path) -> Result<(Self, Option<ExpectedViolation>), ParseError> {
-        let text = evenkeel::file::text(path).map_err(|error| ParseError(error.to_string()))?;
+        let text = evenkeel_file::text(path).map_err(|error| ParseError(error.to_string()))?;
         Self::parse(&text)
             .map_err(|ParseError(reason)| ParseError(format!("{}: {reason}", path.display())))
     }

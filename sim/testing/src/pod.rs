@@ -110,7 +110,7 @@ fn environment(pod: &api::pod::Pod, manifest: &Value) -> BTreeMap<String, String
             None => {
                 let text = variable["value"].as_str().unwrap_or_default();
                 let lookup = |name: &str| env.get(name).map(String::as_bytes);
-                String::from_utf8(evenkeel::template::expand(text, lookup)).ok()
+                String::from_utf8(evenkeel_port::template::command::expand(text, lookup)).ok()
             }
         };
         env.extend(variable["name"].as_str().map(str::to_owned).zip(value));

@@ -2,7 +2,8 @@
 //! ended.
 
 use crate::{client::local, messages, runtime::runtime};
-use evenkeel::{driver::command::state_root, process::ProcessCluster, runtime};
+use evenkeel::process::ProcessCluster;
+use evenkeel_driver::command::state_root;
 use std::{fs, path::Path};
 
 /// Describes the leftover executors of one fleet, or of all fleets, and how to terminate them.
@@ -38,7 +39,11 @@ fn executor_ids(state_dir: &Path, fleet: &str) -> Option<Vec<String>> {
         .ok()?
         .block_on(ProcessCluster::inspect(state_dir, fleet));
     let (listing, lease) = result.ok()?;
-    if lease.as_ref().and_then(runtime::keeper_of).is_some() {
+    if lease
+        .as_ref()
+        .and_then(evenkeel_runtime::keeper_of)
+        .is_some()
+    {
         return None;
     }
     let pods = listing.pods.into_iter();

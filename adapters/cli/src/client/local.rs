@@ -5,8 +5,8 @@ use crate::{
     client::{api::Api, leftovers},
     exit::{CliError, Exit},
 };
-use evenkeel::driver::command::{all_socket_dirs, is_listening};
 use evenkeel::status::FleetStatus;
+use evenkeel_driver::command::{all_socket_dirs, is_listening};
 use std::{
     collections::BTreeSet,
     fs,

@@ -8,10 +8,10 @@ use crate::{
 use evenkeel::{
     core::{ExecutorId, Name, input::Phase, observed::PodView},
     kube::{KubeCluster, KubeOptions},
-    operator::{FleetClient, FleetClientError, Release},
     port::LogParams,
     status::FleetStatus,
 };
+use evenkeel_operator::{FleetClient, FleetClientError, Release};
 use futures::StreamExt;
 use serde::Serialize;
 use std::path::PathBuf;

@@ -1,7 +1,7 @@
 //! TLS for the control API's client: which CAs it trusts, and the handshake.
 
 use crate::stdio;
-use evenkeel::driver::command::{CA_HINT, CustomCas, explain_tls_error};
+use evenkeel_driver::command::{CA_HINT, CustomCas, explain_tls_error};
 use rustls::{ClientConfig, crypto::ring, pki_types::ServerName};
 use rustls_platform_verifier::BuilderVerifierExt;
 use std::{env, error::Error, fmt, path::Path, sync::Arc};

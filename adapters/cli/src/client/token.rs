@@ -1,7 +1,7 @@
 //! Reads the control API's bearer token from a file.
 
 use crate::{exit::CliError, print, stdio};
-use evenkeel::driver::command::{first_line, read_token};
+use evenkeel_driver::command::{first_line, read_token};
 use std::path::{Path, PathBuf};
 
 /// A client's token. Its file is read again for each request, because Kubernetes replaces service

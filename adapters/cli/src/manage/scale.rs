@@ -7,9 +7,8 @@ use crate::{
     messages::executors,
     print,
 };
-use evenkeel::{
-    core::types::ID_PART_MAX, operator::GROUP, runtime::ScaleError, status::FleetStatus,
-};
+use evenkeel::{ScaleError, core::ID_PART_MAX, status::FleetStatus};
+use evenkeel_operator::GROUP;
 use http::Method;
 use serde_json::json;
 use std::{

@@ -6,7 +6,10 @@ use crate::{
     exit::{CliError, Exit},
     messages, print,
 };
-use evenkeel::{core::Span, http::PoolStats, status::FleetStatus};
+use evenkeel::{
+    core::Span,
+    status::{FleetStatus, PoolStats},
+};
 use serde_json::{Value, json};
 use std::fmt::Write;
 

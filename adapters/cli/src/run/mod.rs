@@ -14,12 +14,10 @@ use crate::{
 };
 use evenkeel::{
     Handle,
-    driver::{
-        Definition, Driver, Options,
-        command::{self, Stop},
-    },
+    driver::{Definition, Driver, Options},
     file::ClusterKind,
 };
+use evenkeel_driver::command::{self, Stop};
 use std::{
     env,
     io::{self, IsTerminal},

@@ -2,7 +2,7 @@
 //! the exit of the parent process.
 
 use crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
-use evenkeel::driver::command::Stop;
+use evenkeel_driver::command::Stop;
 use std::{
     env,
     fs::{self, File},

@@ -5,9 +5,9 @@ use crate::messages;
 use evenkeel::{
     Event, Handle,
     core::{Span, Status, input::Shutdown},
-    driver::command::{Summary, reason_in_json, seconds},
     json as to_json,
 };
+use evenkeel_driver::command::{Summary, reason_in_json, seconds};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::{
@@ -118,16 +118,14 @@ impl<W: Write + Send> RunView for Json<W> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use evenkeel::{
-        core::{
-            ActionId, ExecutorId,
-            input::Failure,
-            observed::Outcome,
-            output::{Action, Cause, Evidence, Notice},
-            plan::Finding,
-        },
-        driver::command::Tally,
+    use evenkeel::core::{
+        ActionId, ExecutorId,
+        input::Failure,
+        observed::Outcome,
+        output::{Action, Cause, Evidence, Notice},
+        plan::Finding,
     };
+    use evenkeel_driver::command::Tally;
 
     #[test]
     fn every_line_has_a_type_and_summary_comes_last() {

@@ -5,8 +5,8 @@ use crate::messages;
 use evenkeel::{
     Event, Handle,
     core::{ActionId, Span, Status, input::Shutdown},
-    driver::command::Summary,
 };
+use evenkeel_driver::command::Summary;
 use std::{
     collections::BTreeMap,
     io::{self, Write},
@@ -197,16 +197,14 @@ pub fn summary_lines(summary: &Summary) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use evenkeel::{
-        core::{
-            ExecutorId, Time,
-            input::Failure,
-            observed::Outcome,
-            output::{Action, Cause, Evidence, Notice},
-            plan::{Class, GroupStatus, Unfilled, Unmet},
-        },
-        driver::command::Tally,
+    use evenkeel::core::{
+        ExecutorId, Time,
+        input::Failure,
+        observed::Outcome,
+        output::{Action, Cause, Evidence, Notice},
+        plan::{Class, GroupStatus, Unfilled, Unmet},
     };
+    use evenkeel_driver::command::Tally;
 
     fn status(running: u64, at_target: bool) -> Arc<Status> {
         let unmet = BTreeMap::from([(

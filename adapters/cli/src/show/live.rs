@@ -9,8 +9,8 @@ use crate::messages;
 use evenkeel::{
     Event, Handle,
     core::{ActionId, Span, Status, input::Shutdown, output::Notice},
-    driver::command::Summary,
 };
+use evenkeel_driver::command::Summary;
 use std::{
     collections::{BTreeMap, VecDeque},
     io::{self, Write},

@@ -7,7 +7,7 @@ pub mod live;
 pub mod printer;
 mod terminal;
 
-pub use evenkeel::driver::command::{RunInfo, RunView};
+pub use evenkeel_driver::command::{RunInfo, RunView};
 pub use terminal::is_log_suppressed;
 
 use evenkeel::{

@@ -2,14 +2,15 @@
 
 use crate::{args::ValidateArgs, print, runtime::runtime};
 use evenkeel::{
-    api::{
-        answer::{Refused, asks_for_restricted},
-        waits::{of_refusal, one_line},
-    },
-    core::{ExecutorId, Group, types::ID_PART_MAX},
+    api::answer::Refused,
+    core::{ExecutorId, Group, ID_PART_MAX},
     file::{FleetFile, GroupFile},
     kube::{ConnectError, KubeCluster, KubeOptions},
     template::{ClaimMount, PodContext, PodTemplate},
+};
+use evenkeel_api::{
+    answer::asks_for_restricted,
+    waits::{of_refusal, one_line},
 };
 use std::{
     collections::BTreeMap,

@@ -10,10 +10,9 @@ use evenkeel::{
         output::Why,
         plan::Unmet,
     },
-    driver::command::CurrentState,
     file::FleetFile,
-    runtime,
 };
+use evenkeel_driver::command::CurrentState;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -74,10 +73,10 @@ pub struct ReleaseReason {
 /// Prints the predicted changes.
 pub fn print_preview(file: &FleetFile, current: CurrentState, format: Format) -> Exit {
     let lease = current.lease.as_ref().ok().and_then(Option::as_ref);
-    let memory = lease.map(runtime::memory_of).unwrap_or_default();
+    let memory = lease.map(evenkeel_runtime::memory_of).unwrap_or_default();
     let header = format_header(file, &current);
     let listing = match lease {
-        Some(lease) => runtime::as_said(lease, current.listing),
+        Some(lease) => evenkeel_runtime::as_said(lease, current.listing),
         None => current.listing,
     };
     let previews = predict(file, listing, memory);
@@ -104,7 +103,7 @@ pub fn print_preview(file: &FleetFile, current: CurrentState, format: Format) ->
 /// Formats the header line, which names the fleet and its current lease holder.
 fn format_header(file: &FleetFile, current: &CurrentState) -> String {
     let holder = current.lease.as_ref();
-    let holder = match holder.map(|lease| lease.as_ref().and_then(runtime::keeper_of)) {
+    let holder = match holder.map(|lease| lease.as_ref().and_then(evenkeel_runtime::keeper_of)) {
         Ok(Some(holder)) => {
             format!("managed by {holder}; this preview uses the file and the saved targets")
         }

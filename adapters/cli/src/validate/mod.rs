@@ -11,11 +11,11 @@ use crate::{
     print, stdio,
 };
 use evenkeel::{
-    api::waits::one_line,
     file::{self, ClusterKind, FleetFile},
-    operator,
     process::ProcessCluster,
 };
+use evenkeel_api::waits::one_line;
+use evenkeel_operator as operator;
 use serde_json::Value;
 
 /// The only version of the Fleet resource that the API server accepts.

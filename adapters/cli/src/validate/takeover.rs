@@ -2,10 +2,8 @@
 
 use super::cluster_check::{TIMEOUT, print_skipped};
 use crate::{args::ValidateArgs, runtime::runtime};
-use evenkeel::{
-    kube::{ConnectError, KubeCluster},
-    operator::{FleetClient, takeover_warnings},
-};
+use evenkeel::kube::{ConnectError, KubeCluster};
+use evenkeel_operator::{FleetClient, takeover_warnings};
 use serde_json::Value;
 use std::sync::mpsc::channel;
 

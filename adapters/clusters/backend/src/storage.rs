@@ -63,7 +63,6 @@ impl RecordKind {
 
 /// The contents of a state directory in memory, for the simulator. Clones share them.
 #[derive(Clone, Debug, Default)]
-#[doc(hidden)]
 pub struct MemoryStorage {
     leases: Arc<SharedStore>,
     records: Arc<[Mutex<BTreeSet<String>>; 2]>,

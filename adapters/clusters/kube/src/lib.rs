@@ -5,7 +5,6 @@ mod client_manager;
 mod config;
 mod create;
 mod dry_run;
-#[doc(hidden)]
 pub mod events;
 mod gzip;
 mod karpenter;
@@ -19,7 +18,6 @@ mod pod_events;
 mod prepare;
 mod proxy;
 mod service_accounts;
-#[doc(hidden)]
 pub mod shared;
 mod transport;
 mod version;

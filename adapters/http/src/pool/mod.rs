@@ -27,8 +27,8 @@ use axum::{
 };
 use evenkeel_core::{ExecutorId, Group, Span};
 use evenkeel_runtime::{
-    pool,
-    pool::{Ask, Terms, Versions, budget},
+    Internals,
+    pool::{self, Ask, Terms, Versions, budget},
 };
 use events::Subscription;
 use futures::{
@@ -99,7 +99,7 @@ pub(super) async fn standby(
     let Some(executor) = snapshot.executor(id) else {
         return Err(Problem::not_found(format!("executor {id} not found")));
     };
-    if !api.handle.is_pool(executor.group()) {
+    if !Internals(&api.handle).is_pool(executor.group()) {
         return Err(not_a_pool(executor.group()));
     }
     let (connection, launch) = api.pool.stand_by(id, standby);
@@ -328,7 +328,7 @@ fn verify_receipt(user: Option<&User>, receipt: &str) -> Result<ExecutorId, Prob
 
 /// Returns the pool with the given name, or the only pool if no name is given.
 fn select_pool(api: &Api, name: Option<&str>) -> Result<Group, Problem> {
-    let pools = api.handle.pools();
+    let pools = Internals(&api.handle).pools();
     let pools: Vec<&str> = pools.iter().map(|(group, ..)| &**group).collect();
     let reason = match (name, &pools[..]) {
         (Some(name), _) if pools.contains(&name) => return Ok(name.into()),

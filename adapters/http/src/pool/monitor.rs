@@ -3,7 +3,7 @@
 use super::PoolService;
 use evenkeel_core::{Status, plan::Unmet};
 use evenkeel_runtime::{
-    Handle,
+    Handle, Internals,
     pool::{FleetView, GroupView, Pool, WaitReason},
 };
 use std::{
@@ -64,18 +64,21 @@ async fn update(service: &Weak<PoolService>) -> Option<bool> {
 
 pub(super) fn fleet_view(handle: &Handle, is_leader: bool) -> FleetView {
     let status = handle.status().borrow().clone();
-    let groups = handle.pools().into_iter().map(|(group, target, config)| {
-        let state = status.groups.get(&group);
-        let applies = |unmet| state.is_some_and(|state| state.unmet.contains_key(unmet));
-        let obstacle = OBSTACLES.iter().find(|(unmet, _)| applies(unmet));
-        let view = GroupView {
-            target,
-            size: config.pool_size,
-            max_hire: config.max_hire,
-            obstacle: obstacle.map(|(_, reason)| *reason),
-        };
-        (group, view)
-    });
+    let groups = Internals(&handle)
+        .pools()
+        .into_iter()
+        .map(|(group, target, config)| {
+            let state = status.groups.get(&group);
+            let applies = |unmet| state.is_some_and(|state| state.unmet.contains_key(unmet));
+            let obstacle = OBSTACLES.iter().find(|(unmet, _)| applies(unmet));
+            let view = GroupView {
+                target,
+                size: config.pool_size,
+                max_hire: config.max_hire,
+                obstacle: obstacle.map(|(_, reason)| *reason),
+            };
+            (group, view)
+        });
     FleetView {
         may_scale: is_leader && handle.requested_shutdown().is_none(),
         groups: groups.collect(),

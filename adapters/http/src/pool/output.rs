@@ -7,7 +7,7 @@
 
 use evenkeel_core::ExecutorId;
 use evenkeel_port::{LogError, LogParams, LogText};
-use evenkeel_runtime::{Handle, PodRetention};
+use evenkeel_runtime::{Handle, Internals, PodRetention};
 use futures::{
     StreamExt,
     future::{BoxFuture, Shared},
@@ -120,7 +120,7 @@ impl OutputReader {
         cursor: Option<Cursor>,
         ended: Shared<BoxFuture<'static, ()>>,
     ) -> Self {
-        let (retention, handle) = (handle.retain_pod(executor), handle.clone());
+        let (retention, handle) = (Internals(&handle).retain_pod(executor), handle.clone());
         let open: OpenLog = Box::new(move |options| {
             let handle = handle.clone();
             Box::pin(async move { handle.log(executor, options).await })

@@ -6,7 +6,7 @@ use axum::body::Bytes;
 use evenkeel_core::{ExecutorId, Name, Time, input::DesiredChange, output::Notice};
 use evenkeel_port::util::lock;
 use evenkeel_runtime::{
-    Handle,
+    Handle, Internals,
     pool::{Ask, HireId, Pool, PoolStats, Standby, Step, Terms, budget},
 };
 use std::{
@@ -143,8 +143,8 @@ impl PoolService {
     }
 
     pub fn on_notice(&self, notice: &Notice) {
-        let notice = self.handle.with_private_output(notice);
-        let is_pool = |group: &_| self.handle.is_pool(group);
+        let notice = Internals(&self.handle).with_private_output(notice);
+        let is_pool = |group: &_| Internals(&self.handle).is_pool(group);
         self.change(|state, now| state.pool.hear(now, &notice, is_pool));
     }
 

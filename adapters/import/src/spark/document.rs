@@ -1,9 +1,7 @@
 //! A YAML document builder that annotates each value with the input that it came from.
 
-use evenkeel::{
-    api::waits::one_line,
-    template::{FieldPath, path::Step},
-};
+use evenkeel::template::{FieldPath, path::Step};
+use evenkeel_api::waits::one_line;
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fmt::Write};
 

@@ -6,7 +6,8 @@ use super::{
     document::Document,
     table, units,
 };
-use evenkeel::template::{FieldPath, names};
+use evenkeel::template::FieldPath;
+use evenkeel_port::template::names;
 use serde_json::json;
 
 /// References to variables that Evenkeel sets. They expand because those variables come first in a

@@ -14,7 +14,7 @@ mod volumes;
 use crate::{Application, Generated, append_comments};
 pub use conf::ImportError;
 use conf::{Conf, Outcome};
-use evenkeel::api::waits::one_line;
+use evenkeel_api::waits::one_line;
 pub use fleet::fleet_name;
 pub use properties::Setting;
 

@@ -6,10 +6,8 @@ use super::{
     document::{Document, path},
     environment, memory, units, volumes,
 };
-use evenkeel::{
-    api::quantity::Quantity,
-    template::{FieldPath, names, object},
-};
+use evenkeel::{api::quantity::Quantity, template::FieldPath};
+use evenkeel_port::template::{names, object};
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -73,7 +71,7 @@ fn load_template(conf: &Conf) -> Result<Option<Value>, ImportError> {
         conf.mark_unsupported(FILE, &format!("{name} {reason}"));
         return Ok(None);
     }
-    let text = match evenkeel::file::text(Path::new(file)) {
+    let text = match evenkeel_file::text(Path::new(file)) {
         Ok(text) => text,
         Err(error) => {
             conf.mark_unsupported(FILE, &format!("cannot read {file} ({}); run the import where the file exists, or add it to the \

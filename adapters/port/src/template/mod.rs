@@ -3,19 +3,14 @@
 mod avoid;
 mod check;
 mod claim;
-#[doc(hidden)]
 pub mod command;
 mod extras;
 mod grant;
-#[doc(hidden)]
 pub mod known;
 mod manifest;
 mod many;
-#[doc(hidden)]
 pub mod merge;
-#[doc(hidden)]
 pub mod names;
-#[doc(hidden)]
 pub mod object;
 mod options;
 mod parts;
@@ -228,14 +223,12 @@ fn main_container_key(metadata: &Value) -> &'static str {
 }
 
 /// Returns the name in the main container's annotation of a pod or template, or null.
-#[doc(hidden)]
 pub fn main_container_of(pod: &Value) -> &Value {
     let metadata = &pod["metadata"];
     &metadata["annotations"][main_container_key(metadata)]
 }
 
 /// Formats a JSON value as text, without quotes around a string.
-#[doc(hidden)]
 pub fn to_plain_string(value: &Value) -> String {
     value
         .as_str()
@@ -248,7 +241,6 @@ fn parse_bytes(amount: &Value) -> Option<u64> {
 }
 
 /// Applies `change` to a pod manifest. A manifest that is not valid JSON is returned unchanged.
-#[doc(hidden)]
 pub fn modify_manifest(manifest: String, change: impl FnOnce(&mut Value)) -> String {
     match serde_json::from_str(&manifest) {
         Ok(mut pod) => {
@@ -261,7 +253,6 @@ pub fn modify_manifest(manifest: String, change: impl FnOnce(&mut Value)) -> Str
 
 /// Computes the 64-bit FNV-1a hash. Unlike the standard library's hasher, its definition never
 /// changes.
-#[doc(hidden)]
 pub fn fnv1a(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3)

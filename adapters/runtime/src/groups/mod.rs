@@ -11,11 +11,11 @@ use super::{
     handle::{AddError, Closed, Handle, ScaleError},
     task::message::Message,
 };
+use crate::Internals;
 use evenkeel_core::{
-    Group, Span,
+    Group, ID_PART_MAX, Span,
     config::GroupConfig,
     input::{DesiredChange, DesiredGroup},
-    types::ID_PART_MAX,
 };
 use evenkeel_port::{
     template::Template,
@@ -224,26 +224,7 @@ impl Handle {
     /// # Errors
     /// Fails if the fleet has ended or the group is invalid.
     pub fn set_group(&self, group: impl Into<Group>, spec: GroupSpec) -> Result<(), AddError> {
-        self.set_group_with_removals(group.into(), spec, DesiredChange::default())
-    }
-
-    /// Like [`set_group`](Self::set_group), but also releases or kills the executors in `removals`
-    /// in the same step.
-    #[doc(hidden)]
-    pub fn set_group_with_removals(
-        &self,
-        group: Group,
-        spec: GroupSpec,
-        removals: DesiredChange,
-    ) -> Result<(), AddError> {
-        let (mut desired, has_target) = (lock(&self.desired), spec.target.is_some());
-        self.put_group(&mut desired, group.clone(), spec, removals)?;
-        if has_target {
-            desired
-                .origins
-                .record_set(&group, wall_clock(&*self.cluster));
-        }
-        Ok(())
+        Internals(self).set_group_with_removals(group.into(), spec, DesiredChange::default())
     }
 
     pub(super) fn put_group(
@@ -273,82 +254,6 @@ impl Handle {
         };
         change.groups.insert(group, desired_group);
         Ok(self.change(desired, change)?)
-    }
-
-    /// Applies `change` and sets the group's target in one step. With `None`, the target is
-    /// unchanged.
-    #[doc(hidden)]
-    pub fn scale_with_removals(
-        &self,
-        group: Group,
-        target: Option<u64>,
-        mut change: DesiredChange,
-    ) -> Result<(), ScaleError> {
-        if let Some(target) = target.filter(|target| *target > u64::from(ID_PART_MAX)) {
-            return Err(ScaleError::TooLarge(target));
-        }
-        let mut desired = lock(&self.desired);
-        let Some(desired_group) = desired.groups.get(&group) else {
-            return Err(ScaleError::NoSuchGroup(group.to_string()));
-        };
-        if let Some(target) = target {
-            let mut desired_group = desired_group.clone();
-            desired_group.target = target;
-            desired
-                .origins
-                .record_set(&group, wall_clock(&*self.cluster));
-            change.groups.insert(group, desired_group);
-        }
-        Ok(self.change(&mut desired, change)?)
-    }
-
-    /// Returns whether the group is a pool (POOL).
-    #[doc(hidden)]
-    pub fn is_pool(&self, group: &Group) -> bool {
-        lock(&self.desired).requests.config.group(group).pool
-    }
-
-    /// Returns the number of groups that are pools, and the number of all groups.
-    #[doc(hidden)]
-    pub fn count_pools(&self) -> (usize, usize) {
-        let desired = lock(&self.desired);
-        let is_pool = |group: &&Group| desired.requests.config.group(group).pool;
-        let groups = desired.groups.keys();
-        (groups.clone().filter(is_pool).count(), groups.count())
-    }
-
-    /// Frees the memory of all templates but those with these hashes.
-    #[doc(hidden)]
-    pub fn retain_templates(&self, hashes: &[u64]) {
-        lock(&self.desired).requests_mut().templates.retain(hashes);
-    }
-
-    /// Returns whether a current or recent template runs its pods as the service account `name`.
-    #[doc(hidden)]
-    pub fn uses_service_account(&self, name: &str) -> bool {
-        let requests = lock(&self.desired).requests.clone();
-        requests.templates.use_service_account(name)
-    }
-
-    /// Returns the name, target and config of each desired group that is a pool (POOL).
-    #[doc(hidden)]
-    pub fn pools(&self) -> Vec<(Group, u64, GroupConfig)> {
-        let desired = lock(&self.desired);
-        let pools = desired.groups.iter().filter_map(|(group, spec)| {
-            let config = Some(desired.requests.config.group(group)).filter(|config| config.pool)?;
-            Some((group.clone(), spec.target, config.clone()))
-        });
-        pools.collect()
-    }
-
-    /// Returns what a new group is validated against: the fleet's config, the name of its main
-    /// container if it sets one, and whether its executors are processes.
-    #[doc(hidden)]
-    pub fn group_context(&self) -> (evenkeel_core::Config, Option<String>, bool) {
-        let processes = self.cluster.info().runs_processes;
-        let desired = lock(&self.desired);
-        let config = desired.requests.config.clone();
-        (config, desired.main_container.clone(), processes)
     }
 
     /// Rebases the group's fallbacks onto a new primary template (NEXT), so that each differs from
@@ -400,5 +305,94 @@ impl Handle {
         requests.configure(group.clone(), config.clone(), claim_path);
         let config = Box::new(desired.rolls.apply_to_config(group, config));
         self.send(Message::GroupConfig(group.clone(), config))
+    }
+}
+
+impl Internals<'_> {
+    /// Like [`set_group`](Self::set_group), but also releases or kills the executors in `removals`
+    /// in the same step.
+    pub fn set_group_with_removals(
+        &self,
+        group: Group,
+        spec: GroupSpec,
+        removals: DesiredChange,
+    ) -> Result<(), AddError> {
+        let (mut desired, has_target) = (lock(&self.desired), spec.target.is_some());
+        self.put_group(&mut desired, group.clone(), spec, removals)?;
+        if has_target {
+            desired
+                .origins
+                .record_set(&group, wall_clock(&*self.cluster));
+        }
+        Ok(())
+    }
+
+    /// Applies `change` and sets the group's target in one step. With `None`, the target is
+    /// unchanged.
+    pub fn scale_with_removals(
+        &self,
+        group: Group,
+        target: Option<u64>,
+        mut change: DesiredChange,
+    ) -> Result<(), ScaleError> {
+        if let Some(target) = target.filter(|target| *target > u64::from(ID_PART_MAX)) {
+            return Err(ScaleError::TooLarge(target));
+        }
+        let mut desired = lock(&self.desired);
+        let Some(desired_group) = desired.groups.get(&group) else {
+            return Err(ScaleError::NoSuchGroup(group.to_string()));
+        };
+        if let Some(target) = target {
+            let mut desired_group = desired_group.clone();
+            desired_group.target = target;
+            desired
+                .origins
+                .record_set(&group, wall_clock(&*self.cluster));
+            change.groups.insert(group, desired_group);
+        }
+        Ok(self.change(&mut desired, change)?)
+    }
+
+    /// Returns whether the group is a pool (POOL).
+    pub fn is_pool(&self, group: &Group) -> bool {
+        lock(&self.desired).requests.config.group(group).pool
+    }
+
+    /// Returns the number of groups that are pools, and the number of all groups.
+    pub fn count_pools(&self) -> (usize, usize) {
+        let desired = lock(&self.desired);
+        let is_pool = |group: &&Group| desired.requests.config.group(group).pool;
+        let groups = desired.groups.keys();
+        (groups.clone().filter(is_pool).count(), groups.count())
+    }
+
+    /// Frees the memory of all templates but those with these hashes.
+    pub fn retain_templates(&self, hashes: &[u64]) {
+        lock(&self.desired).requests_mut().templates.retain(hashes);
+    }
+
+    /// Returns whether a current or recent template runs its pods as the service account `name`.
+    pub fn uses_service_account(&self, name: &str) -> bool {
+        let requests = lock(&self.desired).requests.clone();
+        requests.templates.use_service_account(name)
+    }
+
+    /// Returns the name, target and config of each desired group that is a pool (POOL).
+    pub fn pools(&self) -> Vec<(Group, u64, GroupConfig)> {
+        let desired = lock(&self.desired);
+        let pools = desired.groups.iter().filter_map(|(group, spec)| {
+            let config = Some(desired.requests.config.group(group)).filter(|config| config.pool)?;
+            Some((group.clone(), spec.target, config.clone()))
+        });
+        pools.collect()
+    }
+
+    /// Returns what a new group is validated against: the fleet's config, the name of its main
+    /// container if it sets one, and whether its executors are processes.
+    pub fn group_context(&self) -> (evenkeel_core::Config, Option<String>, bool) {
+        let processes = self.cluster.info().runs_processes;
+        let desired = lock(&self.desired);
+        let config = desired.requests.config.clone();
+        (config, desired.main_container.clone(), processes)
     }
 }

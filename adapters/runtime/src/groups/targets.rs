@@ -3,6 +3,7 @@
 
 use super::desired::DesiredState;
 use crate::{
+    Internals,
     diagnostic::Diagnostic,
     handle::Handle,
     lease::saved_targets::{SavedTarget, SavedTargets},
@@ -105,15 +106,6 @@ impl Handle {
         }
     }
 
-    /// Records the target that the fleet file has for a group that a reload has added.
-    #[doc(hidden)]
-    pub fn record_configured_target(&self, group: Group, target: Option<u64>) {
-        let mut desired = lock(&self.desired);
-        desired.origins.configure(group, target);
-        // Any change makes the task check whether it has to save the targets.
-        let _ = self.change(&mut desired, DesiredChange::default());
-    }
-
     /// Adopts the targets that another driver saved, except where this driver's configured target
     /// differs from the other's, or its own target was set later. Returns a diagnostic for each
     /// target that changes.
@@ -145,5 +137,15 @@ impl Handle {
             let _ = self.change(&mut desired, change);
         }
         diagnostics
+    }
+}
+
+impl Internals<'_> {
+    /// Records the target that the fleet file has for a group that a reload has added.
+    pub fn record_configured_target(&self, group: Group, target: Option<u64>) {
+        let mut desired = lock(&self.desired);
+        desired.origins.configure(group, target);
+        // Any change makes the task check whether it has to save the targets.
+        let _ = self.change(&mut desired, DesiredChange::default());
     }
 }

@@ -1,6 +1,7 @@
 //! The methods of [`Handle`] that remove chosen executors.
 
 use super::{Closed, Handle, ScaleError, kill_requests};
+use crate::Internals;
 use evenkeel_core::{ExecutorId, Group, input::DesiredChange};
 use std::collections::BTreeSet;
 
@@ -22,7 +23,7 @@ impl Handle {
             release: executors.into_iter().collect(),
             ..DesiredChange::default()
         };
-        self.scale_with_removals(group.into(), Some(target), removals)
+        Internals(self).scale_with_removals(group.into(), Some(target), removals)
     }
 
     /// Like [`scale_and_release`](Self::scale_and_release), but deletes the executors without
@@ -40,7 +41,7 @@ impl Handle {
             kill: kill_requests(executors),
             ..DesiredChange::default()
         };
-        self.scale_with_removals(group.into(), Some(target), removals)
+        Internals(self).scale_with_removals(group.into(), Some(target), removals)
     }
 
     /// Drains these executors, then deletes them. The target stays, so they are replaced; to lower

@@ -1,7 +1,7 @@
 //! The methods of [`Handle`] that pass on less common reports about executors.
 
 use super::{Closed, Disruption, Handle};
-use crate::task::message::Message;
+use crate::{Internals, task::message::Message};
 use evenkeel_core::{
     ExecutorId, Name, Span,
     input::EngineReport,
@@ -101,12 +101,14 @@ impl Handle {
         state: WorkState,
         sequence: Option<u64>,
     ) -> Result<WorkReply, Closed> {
-        self.answer_work(WorkReport::new(executor, state, sequence))
+        Internals(self)
+            .answer_work(WorkReport::new(executor, state, sequence))
             .await
     }
+}
 
+impl Internals<'_> {
     /// Applies a report with any source, and returns the reply.
-    #[doc(hidden)]
     pub async fn answer_work(&self, report: WorkReport) -> Result<WorkReply, Closed> {
         self.send_work(report)?;
         let snapshot = self.snapshot().await?;
@@ -114,7 +116,6 @@ impl Handle {
     }
 
     /// Applies a report without waiting for the reply.
-    #[doc(hidden)]
     pub fn send_work(&self, report: WorkReport) -> Result<(), Closed> {
         self.send(Input::from(report).into())
     }

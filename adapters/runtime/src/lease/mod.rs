@@ -159,7 +159,6 @@ impl LeaseKeeper {
     }
 
     /// Converts the result of the last operation to the controller's input.
-    #[doc(hidden)]
     #[must_use]
     pub fn to_input(&self, result: LeaseResult) -> Input {
         match result {
@@ -168,7 +167,7 @@ impl LeaseKeeper {
         }
     }
 
-    /// Starts a lease operation. `now` is the shell's monotonic time. `wall` is the wall-clock
+    /// Starts a lease operation. `now` is the runtime's monotonic time. `wall` is the wall-clock
     /// time, which is written for other readers and never used for expiry.
     pub fn begin(&mut self, now: Time, wall: Timestamp, operation: LeaseOperation) -> LeaseStep {
         self.is_other_alive = false;

@@ -1,5 +1,5 @@
 //! Tracks the cluster's explanations of why executors are not running. The core does not need them,
-//! so the shell keeps them.
+//! so the runtime keeps them.
 //!
 //! The cluster adapter already caches the reasons in each pod's status. This module adds the
 //! messages of rejected creates, the reasons of executors that failed before starting, and reasons

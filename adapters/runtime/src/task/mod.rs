@@ -629,7 +629,7 @@ impl Task {
 
     fn start_lease_operation(&mut self, operation: LeaseOperation) {
         // `self.lease` is `None` while a write is in flight. The controller never overlaps its own
-        // operations, so that write is the shell saving the targets. This operation waits for it.
+        // operations, so that write is the runtime saving the targets. This operation waits for it.
         match self.lease {
             Some(_) => self.spawn_lease_operation(operation, TaskResult::Lease),
             None => self.deferred_lease_operation = Some(operation),

@@ -1,7 +1,7 @@
 //! POOL: keeps the finished pods of pools for their clients, and their output from everyone else.
 //!
 //! The controller cleans up a finished pod immediately (END-2), but the pod is the only record of
-//! a hire's output and exit status that survives a crash of the driver. So the shell tells the
+//! a hire's output and exit status that survives a crash of the driver. So the runtime tells the
 //! controller that the pod is gone, hides it, and sends the actual request later. If the driver
 //! dies in the meantime, the next one finds the pod, reports its end again, and retains it too.
 //!
@@ -9,6 +9,7 @@
 //! it. They therefore reach no notice, log or flight record.
 
 use super::{Task, TaskResult};
+use crate::Internals;
 use evenkeel_core::{
     ExecutorId, Name, Uid, ends,
     input::{ContainerView, Shutdown},
@@ -66,32 +67,7 @@ impl Drop for PodRetention {
     }
 }
 
-impl crate::Handle {
-    /// Keeps the pod of a pool's executor until 20 s after the guard is dropped, unless it is
-    /// deleted while it runs.
-    #[doc(hidden)]
-    pub fn retain_pod(&self, executor: ExecutorId) -> PodRetention {
-        *lock(&self.pool_pods).readers.entry(executor).or_default() += 1;
-        PodRetention(self.pool_pods.clone(), executor)
-    }
-
-    /// Returns `notice` as the executor's client may see it: with the last lines of output.
-    #[doc(hidden)]
-    pub fn with_private_output(
-        &self,
-        notice: &evenkeel_core::output::Notice,
-    ) -> evenkeel_core::output::Notice {
-        let mut notice = notice.clone();
-        if let evenkeel_core::output::Notice::Lost {
-            executor, evidence, ..
-        } = &mut notice
-            && let Some(output) = lock(&self.pool_pods).private_outputs.remove(executor)
-        {
-            Arc::make_mut(evidence).message.get_or_insert(output);
-        }
-        notice
-    }
-}
+impl crate::Handle {}
 
 /// Returns whether the pod's message is the main container's own, and not the cluster's.
 fn has_container_message(pod: &PodView) -> bool {
@@ -264,5 +240,30 @@ async fn send_cleanup(cluster: Arc<dyn Cluster>, request: Request, time_limit: D
             return;
         }
         sleep(Duration::from_secs(1 << attempt)).await;
+    }
+}
+
+impl Internals<'_> {
+    /// Keeps the pod of a pool's executor until 20 s after the guard is dropped, unless it is
+    /// deleted while it runs.
+    pub fn retain_pod(&self, executor: ExecutorId) -> PodRetention {
+        *lock(&self.pool_pods).readers.entry(executor).or_default() += 1;
+        PodRetention(self.pool_pods.clone(), executor)
+    }
+
+    /// Returns `notice` as the executor's client may see it: with the last lines of output.
+    pub fn with_private_output(
+        &self,
+        notice: &evenkeel_core::output::Notice,
+    ) -> evenkeel_core::output::Notice {
+        let mut notice = notice.clone();
+        if let evenkeel_core::output::Notice::Lost {
+            executor, evidence, ..
+        } = &mut notice
+            && let Some(output) = lock(&self.pool_pods).private_outputs.remove(executor)
+        {
+            Arc::make_mut(evidence).message.get_or_insert(output);
+        }
+        notice
     }
 }

@@ -59,7 +59,7 @@ struct Node {
     /// Times of the latest failures, oldest first. Only as many are kept as it takes to exclude the
     /// node.
     failures: Vector<Time>,
-    /// The node's zone, as a number assigned by the shell.
+    /// The node's zone, as a number assigned by the runtime.
     zone: Option<i64>,
 }
 

@@ -18,15 +18,16 @@ use crate::{
     search::FLEET,
 };
 use evenkeel::{
-    backend::{JobTemplate, MemoryStorage},
+    backend::JobTemplate,
     core::{
         ExecutorId, Group, Span, Time,
         input::{DesiredChange, DesiredGroup, Shutdown},
         observed::Input,
     },
-    runtime::RequestMaker,
     template::Templates,
 };
+use evenkeel_backend::MemoryStorage;
+use evenkeel_runtime::RequestMaker;
 use std::{
     collections::{BTreeMap, BTreeSet},
     hash::Hasher as _,

@@ -1,4 +1,4 @@
-//! The harness that runs a scenario's controller. It stands in for the shell and handles every
+//! The harness that runs a scenario's controller. It stands in for the runtime and handles every
 //! output.
 
 mod describe;

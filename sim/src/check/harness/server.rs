@@ -5,13 +5,16 @@ use crate::check::{
     pods::{self, Cluster, PodRecord},
     values::{Answer, Reply},
 };
-use evenkeel::api::{labels, stored};
-use evenkeel::core::{
-    ActionId, ExecutorId, Group,
-    input::{ClaimView, Failure, Labels},
-    observed::{Denial, Input, Outcome, PodView, Refusal},
-    output::Action,
+use evenkeel::{
+    api::labels,
+    core::{
+        ActionId, ExecutorId, Group,
+        input::{ClaimView, Failure, Labels},
+        observed::{Denial, Input, Outcome, PodView, Refusal},
+        output::Action,
+    },
 };
+use evenkeel_api::stored;
 
 /// The current response for each request type.
 #[derive(Clone, Copy, Debug)]

@@ -4,8 +4,8 @@
 use evenkeel::{
     Autoscaler, Cause, Cluster, Config, Event, ExecutorId, FailurePolicy, Fleet, Load, Notice,
     PodTemplate, Running, Shutdown, Span, core::output::Action, port::LeaseRequest,
-    runtime::kept_targets,
 };
+use evenkeel_runtime::kept_targets;
 use evenkeel_testing::{Failure, Fault, Pod, Simulation, Summary, seed, shared};
 use std::{
     cell::{Cell, RefCell},

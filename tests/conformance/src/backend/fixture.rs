@@ -4,11 +4,12 @@ use super::{CaseResult, Harness, Program, ensure};
 use async_trait::async_trait;
 use evenkeel::{
     PodTemplate,
-    backend::{Backend, BackendCluster, Error, Feature, Job, JobState, Launch, MemoryStorage},
+    backend::{Backend, BackendCluster, Error, Feature, Job, JobState, Launch},
     core::{ExecutorId, observed::Outcome},
     port::{Cluster, Request},
     template::PodContext,
 };
+use evenkeel_backend::MemoryStorage;
 use std::{
     collections::BTreeSet,
     hash::{BuildHasher, RandomState},

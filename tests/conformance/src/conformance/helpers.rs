@@ -4,9 +4,8 @@ use super::{EVENT_TIMEOUT, FLEET, Stage};
 use evenkeel::{
     api::labels,
     core::{
-        Revision, Uid,
+        ExecutorId, Revision, Uid,
         observed::{Listing, Outcome, PodView, WatchEnd, WatchEvent},
-        types::ExecutorId,
     },
     port::{Cluster, ListParams, Request},
 };

@@ -2,15 +2,15 @@
 
 use super::scheduler::Scheduler;
 use evenkeel::{
-    Event, Fleet, FleetBuilder, Running,
-    backend::{BackendCluster, End, Error, JobTemplate, MemoryStorage, Options},
+    Event, Fleet, FleetBuilder, Running, StartError,
+    backend::{BackendCluster, End, Error, JobTemplate, Options},
     core::{
         Config, Span,
         config::EngineMode,
         output::{Cause, Evidence, Notice},
     },
-    runtime::StartError,
 };
+use evenkeel_backend::MemoryStorage;
 use std::{sync::Arc, time::Duration};
 use tokio::time::{sleep, timeout};
 

@@ -6,10 +6,11 @@ use super::{
 };
 use evenkeel::{
     Event, Fleet, FleetBuilder, Running,
-    backend::{BackendCluster, Error, JobState, JobTemplate, MemoryStorage, Options},
+    backend::{BackendCluster, Error, JobState, JobTemplate, Options},
     core::{Config, Span, config::EngineMode, input::Shutdown, output::Notice, plan::Reason},
-    messages,
 };
+use evenkeel_backend::MemoryStorage;
+use evenkeel_runtime::status_lines as messages;
 use std::sync::Arc;
 use tokio::time::{Instant, timeout_at};
 

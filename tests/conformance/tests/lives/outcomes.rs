@@ -7,10 +7,7 @@
 //! `cargo test -p evenkeel-conformance --test lives -- --ignored keep` regenerates both tables.
 
 use evenkeel::{
-    api::{
-        labels,
-        waits::{Known, PodEvent, of_events},
-    },
+    api::labels,
     core::{
         Controller, ExecutorId, Input, Output, RequestId, Time, ends,
         input::{
@@ -22,6 +19,7 @@ use evenkeel::{
     },
     runtime::ReasonSummary,
 };
+use evenkeel_api::waits::{Known, PodEvent, of_events};
 use evenkeel_conformance::traces::{self, PodTrace, Step, TIMESTAMP};
 use serde_json::json;
 use std::{collections::BTreeMap, path::PathBuf};
@@ -237,7 +235,7 @@ const NORMAL: [&str; 6] = [
     "Killing",
 ];
 
-/// Returns the explanation for an executor that is not running, if there is one. Like the shell,
+/// Returns the explanation for an executor that is not running, if there is one. Like the runtime,
 /// this uses the pod's status first and its Events otherwise.
 fn explanation(trace: &PodTrace) -> Option<ReasonSummary> {
     let name = id().pod_name(FLEET);

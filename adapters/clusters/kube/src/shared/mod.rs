@@ -1,5 +1,5 @@
 //! A connection that many fleets share, as in the operator. Each fleet still gets its own
-//! [`Cluster`](evenkeel_port::Cluster), so the shell and the core run unchanged.
+//! [`Cluster`](evenkeel_port::Cluster), so the runtime and the core run unchanged.
 //!
 //! The fleets share one pod watch, one renewed Lease, and limits on concurrent requests.
 

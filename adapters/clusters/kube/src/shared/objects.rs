@@ -30,6 +30,7 @@ pub struct ObjectError {
     pub code: Option<u16>,
     /// The server's reason, such as `AlreadyExists`. Empty if it gave none.
     pub reason: String,
+    /// A description of the error for people.
     pub message: String,
 }
 
@@ -47,6 +48,7 @@ pub struct Objects {
 }
 
 impl Objects {
+    /// Returns a client that sends its requests through `base`.
     pub fn new(base: Arc<KubeCluster>) -> Self {
         Self::with_limit(base, MAX_CONCURRENT_REQUESTS)
     }
@@ -57,15 +59,18 @@ impl Objects {
         Self { base, requests }
     }
 
+    /// Reads the object at `path`.
     pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, ObjectError> {
         self.request("get", Method::GET, path, None).await
     }
 
+    /// Creates an object in `collection`.
     pub async fn create(&self, collection: &str, object: &Value) -> Result<Value, ObjectError> {
         self.request("create", Method::POST, collection, Some((JSON, object)))
             .await
     }
 
+    /// Deletes the object at `path`.
     pub async fn delete(&self, path: &str) -> Result<Value, ObjectError> {
         self.request("delete", Method::DELETE, path, None).await
     }
