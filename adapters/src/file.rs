@@ -18,6 +18,6 @@ pub use evenkeel_file::{
     Factor, FallbackKeys, FileError, FixedRamp, FleetFile, FleetKeys, GroupFile, GroupKeys,
     IdleTimeout, InheritEnv, MOST_EXECUTORS, MaxDeletes, MemoryStepKeys, MoreKeys, OnMaxIdle,
     OrNever, PoolSizeKeys, Position, QuantityText, RampKey, ResizeKeys, ResourceKeys, RollKeys,
-    ScaleDown, Share, documents, from_yaml, keys, parse, parse_for, parse_with_keys, read,
-    read_for,
+    ScaleDown, Share, decoded, documents, expand_path, from_yaml, keys, parse, parse_for,
+    parse_with_keys, read, read_for, text,
 };

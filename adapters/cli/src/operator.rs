@@ -46,7 +46,7 @@ Exit status:
   2    invalid usage";
 
 /// The log filter of the operator, which has no other output, if none is given.
-pub const DEFAULT_LOG: &str = "evenkeel=warn,evenkeel_operator=info";
+pub const DEFAULT_LOG: &str = "evenkeel=warn,evenkeel::operator=info";
 
 /// Arguments of `evenkeel operator`.
 #[derive(Debug, clap::Args)]

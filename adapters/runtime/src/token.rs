@@ -20,7 +20,7 @@ pub struct ExecutorTokens {
 }
 
 impl ExecutorTokens {
-    /// Derives the key for the tokens of `fleet` from its control API's `token`.
+    /// Returns the tokens of `fleet`, which derive from its control API's `token`.
     pub fn new(fleet: &Name, token: &str) -> Self {
         Self {
             fleet: fleet.clone(),

@@ -20,7 +20,7 @@ use std::{sync::Arc, time::Duration};
 
 /// The cluster that a fleet runs on.
 pub struct Backend {
-    /// The cluster that the fleet runs on.
+    /// The adapter that the fleet file selects.
     pub cluster: Arc<dyn Cluster>,
     /// The connection for Events and token reviews, if the cluster is Kubernetes.
     #[cfg(feature = "kube")]
