@@ -454,8 +454,9 @@ fn alerts_fire_when_they_should() {
 #[test]
 fn each_checked_release_is_listed_with_its_commit() {
     let script = page(".ci/release-parts/released.sh");
-    let calls = script.split("\ncheck_release ").skip(1);
-    let commits: Vec<_> = calls.filter_map(|call| call.lines().next()).collect();
+    let (_, list) = script.split_once("\nfor commit in ").expect("a loop");
+    let (list, _) = list.split_once(';').expect("the end of the list");
+    let commits: Vec<_> = list.split_whitespace().collect();
     assert!(!commits.is_empty());
     for name in ["docs/compatibility.md", "docs/CHANGELOG.md"] {
         let text = page(name);

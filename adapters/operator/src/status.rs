@@ -486,7 +486,6 @@ fn without_times(mut fleet: FleetStatus) -> Value {
 mod tests {
     use super::*;
     use evenkeel_core::operator::probes::Intake;
-    use evenkeel_runtime::status::UnmetView;
 
     fn sources() -> Sources {
         let probe = Probe::parse(&serde_json::json!({"port": 80, "path": "/"}), &Value::Null);
@@ -498,11 +497,13 @@ mod tests {
     }
 
     fn observe([desired, ready, outdated]: [u64; 3], unmet: Option<Unmet>) -> Option<Observation> {
-        let mut group = GroupView::default();
+        let mut status = evenkeel_core::plan::GroupStatus::default();
+        status
+            .unmet
+            .extend(unmet.map(|unmet| (unmet, Default::default())));
+        let mut group = GroupView::new(&status, None);
         (group.desired, group.current) = (desired, ready);
         (group.ready, group.outdated) = (ready, outdated);
-        let unmet = unmet.map(|unmet| (unmet, UnmetView::default()));
-        group.unmet.extend(unmet);
         let mut fleet = FleetStatus::default();
         fleet.groups.insert(GROUP.into(), group);
         Some(Observation {

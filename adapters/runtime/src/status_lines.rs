@@ -117,7 +117,11 @@ pub fn why(group: &GroupView, now: Option<Span>) -> String {
     let terminating = reasons
         .iter()
         .find(|view| view.reason == Reason::Terminating);
-    let terminating = terminating.map(|view| view.executors);
+    let terminating = terminating.map(|view| view.executors).or_else(|| {
+        // A status from an older flight record has only the pods' class.
+        let count = group.by_class.get(&Class::Terminating);
+        count.copied().filter(|_| group.desired == 0)
+    });
     if let (true, Some(count @ 1..)) = (parts.is_empty(), terminating) {
         parts.push(format!("{count} terminating"));
     }

@@ -96,14 +96,14 @@ deletion-is-failure:
   edits:
     - file: core/src/rules/end/cause.rs
       text: |-
-        match end.reported_as() {
+        match end.reported_as {
             ReportedAs::Decision
       becomes: |-
-        let is_decided = by_decision.is_some() && end.reported_as() == ReportedAs::Decision;
+        let is_decided = by_decision.is_some() && end.reported_as == ReportedAs::Decision;
         if !is_decided && signs.deleting == Some(true) && PLANTED {
             return Cause::AppFailed { exit_code: None };
         }
-        match end.reported_as() {
+        match end.reported_as {
             ReportedAs::Decision
 
 eviction-is-failure:

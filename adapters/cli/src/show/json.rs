@@ -173,7 +173,7 @@ mod tests {
             r#"{"type":"notice","seconds":0.03,"cause":{"app_failed":{"exit_code":1}},"evidence":{"disruption":null,"exit_code":null,"message":null,"phase":null,"reason":null},"executor":"1-1","notice":"lost"}"#,
             r#"{"type":"notice","seconds":0.04,"finding":{"stuck":"1-1"},"notice":"raised"}"#,
             r#"{"type":"notice","seconds":0.05,"notice":"halted"}"#,
-            r#"{"type":"status","seconds":0.06,"at_target":false,"findings":[],"groups":{}}"#,
+            r#"{"type":"status","seconds":0.06,"at_target":false,"findings":[],"groups":{},"problems":[]}"#,
             r#"{"type":"stopping","seconds":0.07,"shutdown":"drain","why":"stopped"}"#,
             r#"{"type":"summary","at_target":false,"seconds_to_target":null,"created":0,"deleted":0,"lost":{},"api_calls":{},"findings":[]}"#,
         ];
