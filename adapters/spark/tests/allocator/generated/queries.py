@@ -56,7 +56,7 @@ class Query:
         copies = 2 if job == "union" else 1
         ids = Counter(row // SALTS for row in rows)
         if ids != dict.fromkeys(range(IDS), copies):
-            return f"{len(rows)} rows with {len(ids)} distinct ids instead of {copies * IDS} with {IDS}"
+            return f"{len(rows)} rows, in which {sum(ids[key] != copies for key in range(IDS))} of {IDS} ids are missing or repeated"
         if all(shuffle.salt == "keep" for shuffle in self.shuffles[self.fork :]) and len(set(rows)) != IDS:
             return f"the two branches have read different salts for {len(set(rows)) - IDS} ids"
         return None
