@@ -94,7 +94,7 @@ fn is_lost(claim: &[u8]) -> bool {
 /// created it and it is not being deleted.
 pub fn own_claim(body: &[u8], fleet: &str) -> Outcome {
     match serde_json::from_slice::<Claim>(body) {
-        Ok(claim) => claim.taken(fleet).into(),
+        Ok(claim) => claim.taken(fleet),
         Err(_) => Outcome::Unclear(Failure::Undecodable.into()),
     }
 }

@@ -110,7 +110,7 @@ impl Settings {
                 Some(_) if is_same => continue,
                 Some(before) => fleet.amend_group(group.clone(), &before, after),
                 None => fleet.set_group(group.clone(), after).map(|()| {
-                    Internals(&fleet).record_configured_target(group.clone(), new.target(group));
+                    Internals(fleet).record_configured_target(group.clone(), new.target(group));
                 }),
             };
             if let Err(error @ AddError::Group(_)) = changed {

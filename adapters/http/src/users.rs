@@ -188,7 +188,7 @@ impl Users {
         // Otherwise hired code could hire more executors, beyond its user's limit and revocation.
         if let Some((namespace, name)) = account.split_once('/')
             && namespace == reviews.executor_namespace()
-            && Internals(&fleet).uses_service_account(name)
+            && Internals(fleet).uses_service_account(name)
         {
             return Err(unauthorized(format!(
                 "the fleet's executors run as service account {account}, so it cannot be a user"

@@ -41,14 +41,14 @@ pub(super) async fn report(
 /// Applies the report of an authenticated client.
 pub async fn reply(handle: &Handle, report: WorkReport) -> Result<&'static str, Problem> {
     let executor = report.executor;
-    match Internals(&handle).answer_work(report).await? {
+    match Internals(handle).answer_work(report).await? {
         WorkReply::Continue => Ok("continue"),
         WorkReply::Stop => Ok("stop"),
         WorkReply::NotEnabled => {
             let snapshot = handle.snapshot().await?;
             let known = snapshot.executor(executor);
             Err(
-                match known.is_some_and(|known| Internals(&handle).is_pool(known.group())) {
+                match known.is_some_and(|known| Internals(handle).is_pool(known.group())) {
                     true => Problem::new(
                         StatusCode::FORBIDDEN,
                         "only the pool reports whether its executors are busy",

@@ -74,7 +74,7 @@ impl Reporter {
             writer,
             handle.status(),
             observations_rx,
-            Internals(&handle).refusals(),
+            Internals(handle).refusals(),
             Throttle::new(pace),
         );
         let task = tokio::spawn(task.in_current_span());

@@ -143,7 +143,7 @@ impl Prober {
         };
         let now = self.pods.context.now();
         if let Some(report) = self.probes.finish(now, &snapshot, &request, answer) {
-            let _ = Internals(&handle).send_work(report.with_load(load));
+            let _ = Internals(handle).send_work(report.with_load(load));
         }
         let (Err(failure), Some(worker)) = (result, snapshot.executor(id)) else {
             return drop(self.errors.remove(&id));

@@ -37,7 +37,7 @@ pub fn finding(finding: &Finding) -> String {
     finding.to_string()
 }
 
-/// Like [`outcome_error`], for the extensible type.
+/// Describes an outcome that needs attention, or returns `None`.
 pub fn outcome_error(outcome: &Outcome) -> Option<String> {
     Some(match outcome {
         Outcome::Done { .. } | Outcome::Absent => return None,

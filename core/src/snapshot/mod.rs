@@ -57,7 +57,7 @@ const MAX_REMOVED_GROUPS: usize = 10_000;
 /// Flight records contain only inputs, because a replay recomputes every [`Change::Issued`].
 #[derive(Clone, Copy, Debug)]
 pub enum Change<'a> {
-    /// An external input. [`Snapshot::observe`] takes the extensible type, and does not copy it.
+    /// An external input.
     Input(&'a crate::observed::Input),
     /// A plan whose actions and notices have just been issued.
     Issued {
@@ -226,7 +226,7 @@ impl Snapshot {
     /// and changes to the desired state of whole groups, which take O(n).
     pub fn apply(&mut self, config: &Config, at: Time, change: Change<'_>) {
         match change {
-            Change::Input(input) => self.observe(config, at, &input.clone().into()),
+            Change::Input(input) => self.observe(config, at, input),
             Change::Issued { plan, first } => {
                 self.update(config, at, |reducer| reducer.apply_issued(plan, first));
             }

@@ -213,7 +213,7 @@ impl World {
     fn get_existing_claim(&mut self, fleet: &str, name: &str) -> Outcome {
         let target = (Kind::Claims, Verb::Get, name);
         let claim = self.send(&fleet.into(), target, |api| api.get_claim(name));
-        claim.map_or_else(outcome_of_failed_get, |claim| claim.taken(fleet).into())
+        claim.map_or_else(outcome_of_failed_get, |claim| claim.taken(fleet))
     }
 
     /// Lists the fleet's pods, reading all pages at the current time.

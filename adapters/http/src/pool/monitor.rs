@@ -64,7 +64,7 @@ async fn update(service: &Weak<PoolService>) -> Option<bool> {
 
 pub(super) fn fleet_view(handle: &Handle, is_leader: bool) -> FleetView {
     let status = handle.status().borrow().clone();
-    let groups = Internals(&handle)
+    let groups = Internals(handle)
         .pools()
         .into_iter()
         .map(|(group, target, config)| {

@@ -120,7 +120,7 @@ impl OutputReader {
         cursor: Option<Cursor>,
         ended: Shared<BoxFuture<'static, ()>>,
     ) -> Self {
-        let (retention, handle) = (Internals(&handle).retain_pod(executor), handle.clone());
+        let (retention, handle) = (Internals(handle).retain_pod(executor), handle.clone());
         let open: OpenLog = Box::new(move |options| {
             let handle = handle.clone();
             Box::pin(async move { handle.log(executor, options).await })
