@@ -1,11 +1,11 @@
-//! Targets that outlive their driver (LIVE-2), on the fake cluster.
+//! Targets and other orders that outlive their driver (LIVE-2), on the fake cluster.
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, shut_down, template};
 use evenkeel::{
-    Diagnostic, Fleet, FleetBuilder, GroupSpec, Running,
+    Diagnostic, Fleet, FleetBuilder, GroupSpec, Handle, Running,
     api::pod::OwnerReference,
     core::{
-        Span,
+        ExecutorId, Span,
         input::{Failure, Shutdown},
         observed::Outcome,
         plan::Unmet,
@@ -402,4 +402,91 @@ async fn frequent_scaling_neither_floods_nor_loses_the_lease() {
     let started = Instant::now();
     driver.fleet.handle.flush_targets().await;
     assert_eq!(started.elapsed(), Duration::ZERO);
+}
+
+/// Gives an order to a converged driver, kills that driver, and returns its successor.
+async fn after_crash(
+    cluster: &FakeCluster,
+    builder: fn() -> FleetBuilder,
+    order: impl AsyncFnOnce(&Handle),
+) -> Driver {
+    let first = Driver::start(cluster, builder());
+    first.converged_target().await;
+    sleep(Duration::from_secs(1)).await;
+    order(&first.fleet.handle).await;
+    first.set_cut(true);
+    let second = Driver::start(cluster, builder());
+    sleep(Duration::from_secs(600)).await;
+    second
+}
+
+#[tokio::test(start_paused = true)]
+async fn suspension_outlasts_drivers_until_it_is_lifted() {
+    let (cluster, builder) = (healthy_cluster(), || keeping(3).keep_targets(false));
+    let suspend = async |handle: &Handle| {
+        handle.suspend(true).expect("the fleet is running");
+        sleep(2 * LEASE_LATENCY + Duration::from_millis(1)).await;
+    };
+    after_crash(&cluster, builder, suspend).await.leave().await;
+    let third = Driver::start(&cluster, builder());
+    sleep(Duration::from_secs(60)).await;
+    assert_eq!(pods(&cluster), BTreeSet::new());
+    third.leave().await;
+
+    // This driver has not read the Lease yet.
+    let fourth = Driver::start(&cluster, builder());
+    fourth
+        .fleet
+        .handle
+        .suspend(false)
+        .expect("the fleet is running");
+    sleep(Duration::from_secs(60)).await;
+    assert_eq!(pods(&cluster).len(), 3);
+}
+
+#[tokio::test(start_paused = true)]
+async fn rollout_and_removed_group_survive_a_crash() {
+    let (cluster, builder) = (healthy_cluster(), || keeping(2).group("b", 3, template()));
+    let order = async |handle: &Handle| {
+        handle.roll("a").expect("the group exists");
+        handle.remove_group("b").expect("the fleet is running");
+        handle.flush_targets().await;
+    };
+    let second = after_crash(&cluster, builder, order).await;
+    let snapshot = second
+        .fleet
+        .handle
+        .snapshot()
+        .await
+        .expect("the fleet is running");
+    let executors = Vec::from_iter(snapshot.executors());
+    assert_eq!(executors.len(), 2);
+    for (id, state) in executors {
+        assert!(
+            &**state.group() == "a" && id > ExecutorId::new(1, 5),
+            "{id}"
+        );
+    }
+    second.leave().await;
+
+    let third = Driver::start(&cluster, keeping(2).group("b", 4, template()));
+    assert_eq!(at_target(&third.fleet).await.groups["b"].target, 4);
+}
+
+#[tokio::test(start_paused = true)]
+async fn release_survives_a_crash_during_the_drain() {
+    let (cluster, builder) = (healthy_cluster(), || {
+        keeping(1).config(evenkeel::defaults::config())
+    });
+    let (first, executor) = (Driver::start(&cluster, builder()), ExecutorId::new(1, 1));
+    sleep(Duration::from_secs(21)).await;
+    let handle = &first.fleet.handle;
+    handle.registered(executor).expect("the fleet is running");
+    handle.release([executor]).expect("the fleet is running");
+    handle.flush_targets().await;
+    first.set_cut(true);
+
+    let second = Driver::start(&cluster, builder());
+    sleep(Duration::from_secs(30)).await;
+    assert_eq!(second.fleet.handle.leaving().await, Ok([executor].into()));
 }

@@ -48,7 +48,7 @@ pub struct Config {
 
 impl Config {
     /// The current version of the rules.
-    pub const RULES_VERSION: u32 = 3;
+    pub const RULES_VERSION: u32 = 4;
 
     /// Returns the config of `group`, or `other_groups` if it has none of its own.
     #[must_use]

@@ -3,7 +3,7 @@
 
 use crate::{
     config::{Config, GroupConfig},
-    input::{Checkpoint, LeaseResult},
+    input::{Checkpoint, DesiredChange, LeaseResult},
     observed::Input,
     output::Output,
     plan::{Plan, Status, WakeReason},
@@ -88,11 +88,15 @@ impl Controller {
         if self.shutdown.is_finished() || !self.list_watch.accepts(at, &input) {
             return;
         }
+        let inherited = self.merge_orders(&input);
         if let Input::Desired(change) = &mut input {
             self.resume_if_needed(change);
             self.desired.apply(change);
         }
         self.snapshot.observe(&self.config, at, &input);
+        if let Some(change) = inherited {
+            self.apply_own_change(at, change);
+        }
         self.update_schedulers(at, &input);
         self.run_idle_check(at);
         let mut passes = 0;
@@ -177,6 +181,13 @@ impl Controller {
         &self.status
     }
 
+    /// Applies a change of the desired state as if the engine had requested it.
+    pub(crate) fn apply_own_change(&mut self, at: Time, change: DesiredChange) {
+        self.desired.apply(&change);
+        let input = Input::Desired(change);
+        self.snapshot.observe(&self.config, at, &input);
+    }
+
     /// Updates the list, watch and lease scheduling from an input.
     fn update_schedulers(&mut self, at: Time, input: &Input) {
         match input {
@@ -197,6 +208,8 @@ impl Controller {
                 self.handle_lease_event(at, &LeaseResult::HeldByOther);
                 self.lease.other_seen_at = None;
             }
+            Input::RenewLease if self.snapshot.leadership.is_held() => self.lease.renew_at(at),
+            Input::RenewLease => {}
             Input::Relist => self.list_watch.relist(at),
             Input::Wake | Input::Desired(_) | Input::Report(_) | Input::Answered { .. } => {}
         }

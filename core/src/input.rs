@@ -168,6 +168,22 @@ pub struct Checkpoint {
     /// How many milliseconds ago usage was last updated, or `None` if it never was.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub counted: Option<u64>,
+    /// Whether the fleet was suspended on request (SHRINK-4).
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub suspended: bool,
+    /// The executors that were released or killed, and are not gone yet (SHRINK-2).
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub removals: BTreeMap<ExecutorId, Removal>,
+}
+
+/// How an executor is to be removed (SHRINK-2). A kill takes precedence over a release.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Removal {
+    /// Drain the executor, then delete it.
+    Release,
+    /// Delete the executor without a drain.
+    Kill,
 }
 
 impl Checkpoint {
@@ -203,6 +219,9 @@ impl Hash for Checkpoint {
         }
         if self.counted.is_some() {
             (self.past, self.counted).hash(state);
+        }
+        if self.suspended || !self.removals.is_empty() {
+            (self.suspended, &self.removals).hash(state);
         }
     }
 }

@@ -96,7 +96,7 @@ impl Settings {
         }
         let is_removed = |group: &&Group| !now.groups.contains_key(*group);
         for group in before.groups.keys().filter(is_removed) {
-            let _ = fleet.remove_group(group.clone());
+            Internals(fleet).remove_configured_group(group.clone());
         }
         let mut rejected = Vec::new();
         for (group, file) in &now.groups {

@@ -3,7 +3,7 @@
 use super::{
     Api,
     executor_ref::{PathParam, id, issued_id},
-    problem::{StatusResult, no_content},
+    problem::{StatusResult, no_content, once_saved},
 };
 use axum::{
     Json,
@@ -55,13 +55,13 @@ pub(super) async fn drained(State(api): State<Api>, path: PathParam) -> StatusRe
 /// Drain and then delete an executor, without changing its group's target
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/release", params(("id" = String, Path,)), responses((status = 204))))]
 pub(super) async fn release(State(api): State<Api>, path: PathParam) -> StatusResult {
-    no_content(api.handle.release([issued_id(&api, path).await?]))
+    once_saved(&api, api.handle.release([issued_id(&api, path).await?])).await
 }
 
 /// Delete an executor immediately, without changing its group's target
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/kill", params(("id" = String, Path,)), responses((status = 204))))]
 pub(super) async fn kill(State(api): State<Api>, path: PathParam) -> StatusResult {
-    no_content(api.handle.kill([issued_id(&api, path).await?]))
+    once_saved(&api, api.handle.kill([issued_id(&api, path).await?])).await
 }
 
 /// Why the engine considers an executor failed, and when to kill it.

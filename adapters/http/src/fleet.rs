@@ -2,7 +2,7 @@
 
 use super::{
     Api,
-    problem::{Problem, StatusResult, no_content},
+    problem::{Problem, StatusResult, no_content, once_saved},
 };
 use axum::{
     Json,
@@ -38,14 +38,14 @@ pub(super) async fn suspend(
     State(api): State<Api>,
     request: Result<Json<Suspend>, JsonRejection>,
 ) -> StatusResult {
-    no_content(api.handle.suspend(request?.0.suspended))
+    once_saved(&api, api.handle.suspend(request?.0.suspended)).await
 }
 
 /// Resume creating executors after too many failures have halted the fleet
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/fleet/resume",
     responses((status = 204), (status = 410, body = Problem, description = "The fleet has shut down"))))]
 pub(super) async fn resume(State(api): State<Api>) -> StatusResult {
-    no_content(api.handle.resume())
+    once_saved(&api, api.handle.resume()).await
 }
 
 /// The shutdown policy for the executors.

@@ -5,7 +5,7 @@ use super::{
     Api,
     executor_ref::{ExecutorRef, PathParam, ids},
     peer::Peer,
-    problem::{Problem, StatusResult, no_content},
+    problem::{Problem, StatusResult, once_saved},
 };
 use axum::{
     Json,
@@ -81,9 +81,7 @@ pub(super) async fn set(
             return Err(unprocessable("target: expected an integer, found null"));
         }
         let result = Internals(&api.handle).scale_with_removals(group, target, removals);
-        // Respond only once the target would survive a crash of this driver.
-        api.handle.flush_targets().await;
-        return no_content(result);
+        return once_saved(&api, result).await;
     }
     peer.require_trusted(&api, "this request controls which commands run")?;
     let keys = Value::Object(body).to_string();
@@ -95,8 +93,7 @@ pub(super) async fn set(
     };
     let spec = parse_group(&keys, &group, context).map_err(unprocessable)?;
     let result = Internals(&api.handle).set_group_with_removals(group, spec, removals);
-    api.handle.flush_targets().await;
-    no_content(result)
+    once_saved(&api, result).await
 }
 
 impl From<AddError> for Problem {
@@ -112,12 +109,12 @@ impl From<AddError> for Problem {
 #[cfg_attr(feature = "openapi", utoipa::path(delete, path = "/v1/groups/{group}", tag = "fleet", params(("group" = String, Path,)),
     responses((status = 204), (status = 410, body = Problem, description = "The fleet has shut down"))))]
 pub(super) async fn remove(State(api): State<Api>, group: PathParam) -> StatusResult {
-    no_content(api.handle.remove_group(group?.0.as_str()))
+    once_saved(&api, api.handle.remove_group(group?.0.as_str())).await
 }
 
 /// Replace all executors of a group in a rollout
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/groups/{group}/roll", tag = "fleet", params(("group" = String, Path,)),
     responses((status = 204), (status = 404, body = Problem, description = "The group does not exist"))))]
 pub(super) async fn roll(State(api): State<Api>, group: PathParam) -> StatusResult {
-    no_content(api.handle.roll(group?.0.as_str()))
+    once_saved(&api, api.handle.roll(group?.0.as_str())).await
 }

@@ -484,12 +484,14 @@ impl FleetBuilder {
             .instrument(span.clone());
         tasks.spawn_on(monitor, &runtime);
         let desired = Arc::new(Mutex::new(self.desired));
+        let write_permits = WritePermits::new(clock.clone());
         if config.shrinking.protect_busy {
             let annotator = eviction_protection::sync_annotations(
                 fleet.clone(),
                 cluster.clone(),
                 desired.clone(),
                 inputs.clone(),
+                write_permits.clone(),
             );
             let annotator = annotator
                 .map(|()| TaskResult::Nothing)
@@ -520,12 +522,11 @@ impl FleetBuilder {
             api_ca: self.api_ca,
             numbers,
             owner_state: OwnerState::default(),
-            write_permits: WritePermits::default(),
+            write_permits,
             replacements: Replacements::default(),
             needs_group_cleanup: false,
             zones: BTreeMap::new(),
             lease: Some(lease),
-            deferred_lease_operation: None,
             target_saver: TargetSaver::default(),
             recorder,
             observer,

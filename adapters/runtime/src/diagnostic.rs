@@ -58,6 +58,12 @@ pub enum Diagnostic {
         /// The target that this controller had before.
         previous: u64,
     },
+    /// A configured group stays removed, because it was removed under the previous driver (LIVE-2).
+    #[non_exhaustive]
+    RemovalRestored {
+        /// The affected group.
+        group: Group,
+    },
     /// The namespace accepts only restricted pods, so new pods are restricted from now on (FAIL-3).
     PodsRestricted,
     /// New executors avoid a node for a while, because executors keep failing on it (GROW-7).
@@ -192,6 +198,7 @@ impl Diagnostic {
             Self::StandingBy { .. } => "standing_by",
             Self::LeftToOtherDriver { .. } => "left_to_other_driver",
             Self::TargetRestored { .. } => "target_restored",
+            Self::RemovalRestored { .. } => "removal_restored",
             Self::PodsRestricted => "pods_restricted",
             Self::NodeExcluded { .. } => "node_excluded",
             Self::ResourcesChanged { .. } => "resources_changed",
@@ -332,6 +339,11 @@ impl fmt::Display for Diagnostic {
             Self::TargetRestored { group, target, previous } => write!(
                 f,
                 "group {group}: keeping the previous driver's target of {target} instead of {previous}"
+            ),
+            Self::RemovalRestored { group } => write!(
+                f,
+                "group {group} stays removed, as under the previous driver; change its target or \
+                 use --reset-targets to restore it"
             ),
             Self::PodsRestricted => f.write_str(
                 "this namespace accepts only restricted pods: from now on, groups without a \

@@ -19,6 +19,7 @@ pub fn input(input: &Input) -> String {
     match input {
         Input::Wake => "timer fired".to_owned(),
         Input::Relist => "relist requested".to_owned(),
+        Input::RenewLease => "lease renewal requested".to_owned(),
         Input::Desired(change) => desired(change),
         Input::Report(Report::Engine(report)) => engine(report),
         Input::Report(Report::Work(work)) => {

@@ -81,6 +81,12 @@ impl Config {
     pub(crate) fn awaits_renewal_at_shutdown(&self) -> bool {
         self.rules_version >= 3
     }
+
+    /// LIVE-2: the checkpoint had no suspension, releases or kills, and a write of it that failed
+    /// was assumed to have had no effect.
+    pub(crate) fn saves_orders(&self) -> bool {
+        self.rules_version >= 4
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

@@ -68,6 +68,8 @@ pub enum Input {
         /// Whether and how the action took effect.
         outcome: Outcome,
     },
+    /// Renew the lease now if it is held, so that the Lease has the current state (LIVE-2).
+    RenewLease,
 }
 
 impl From<EngineReport> for Input {

@@ -34,6 +34,7 @@ use crate::{
         fail::budget::FailureBudget,
         grow::{limiter::ConcurrencyLimiter, nodes::Nodes},
         live::Leadership,
+        live::orders::Orders,
         see::{
             View, ViewSource, classify, matching::Tombstone, orphans::OrphanPod,
             responses::InFlightAction, revision_of,
@@ -149,6 +150,8 @@ pub struct FleetState {
     pub(crate) view: View,
     pub(crate) desired_known: bool,
     pub(crate) suspended: bool,
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    pub(crate) orders: Orders,
     #[serde(rename = "closing")]
     pub(crate) shutdown: Option<Shutdown>,
     /// Idle tracking for `max_idle` (COST).
@@ -313,6 +316,13 @@ impl Snapshot {
     #[must_use]
     pub fn is_acting(&self) -> bool {
         self.leadership.may_act(self.now) && self.desired_known
+    }
+
+    /// Returns the latest time at which a write may start unless the lease is renewed, or `None` if
+    /// the controller is not acting (LIVE-1).
+    #[must_use]
+    pub fn acts_until(&self) -> Option<Time> {
+        self.is_acting().then(|| self.leadership.not_after())
     }
 
     /// Returns the nodes that new executors avoid because of repeated failures, ordered by name,
@@ -531,7 +541,7 @@ impl Reducer<'_> {
     fn apply_input(&mut self, input: &Input) {
         self.view.observe_revision(revision_of(input));
         match input {
-            Input::Wake | Input::Relist => {}
+            Input::Wake | Input::Relist | Input::RenewLease => {}
             Input::Desired(change) => self.apply_desired(change),
             Input::Report(Report::Engine(report)) => self.apply_report(report),
             Input::Report(Report::Work(report)) => self.apply_work_report(*report),

@@ -73,7 +73,6 @@ pub fn run_scenario(document: &Document) -> Result<ScenarioResult, FileError> {
         harness: Harness::new(settings.resolve(), limits.collect(), templates.collect()),
         settings,
         group_specs: BTreeMap::new(),
-        suspended: false,
         groups: file.groups.keys().cloned().collect(),
         counts_lists_and_watches,
         revisions: Vec::new(),
@@ -96,7 +95,6 @@ struct Runner<'a> {
     harness: Harness,
     settings: Settings<'a>,
     group_specs: BTreeMap<Group, DesiredGroup>,
-    suspended: bool,
     groups: Vec<Group>,
     counts_lists_and_watches: bool,
     /// The latest revision at the start of each step.
@@ -169,7 +167,6 @@ impl<'a> Runner<'a> {
     fn full_desired_state(&self) -> Input {
         Input::Desired(DesiredChange {
             whole: Some(self.group_specs.clone()),
-            suspend: self.suspended.then_some(true),
             ..DesiredChange::default()
         })
     }
@@ -284,7 +281,6 @@ impl<'a> Runner<'a> {
             }
             Step::Claims(claims) => self.run_claims_step(index, claims)?,
             Step::Suspend(on) => {
-                self.suspended = *on;
                 harness.send_and_settle(Input::Desired(DesiredChange {
                     suspend: Some(*on),
                     ..DesiredChange::default()

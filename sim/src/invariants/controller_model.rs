@@ -11,7 +11,10 @@ use super::{
 use evenkeel::core::{
     ActionId, Config, ExecutorId, Group, RequestId, Revision, Time,
     config::IdlePolicy,
-    input::{DesiredChange, DesiredGroup, EngineReport, KillReason, LeaseResult, Phase, Shutdown},
+    input::{
+        Checkpoint, DesiredChange, DesiredGroup, EngineReport, KillReason, LeaseResult, Phase,
+        Shutdown,
+    },
     observed::{Input, Outcome, PodView, Refusal, Report, WatchEvent, WorkReport},
     output::{Action, Cause, Notice, Why},
     plan::Finding,
@@ -49,8 +52,17 @@ pub struct ControllerModel {
     /// Whether the engine has sent the complete desired state.
     #[serde(rename = "spoke")]
     pub has_desired_state: bool,
-    /// Whether the engine has suspended the fleet.
+    /// Whether the engine has suspended the fleet, under this or an earlier controller.
     pub suspended: bool,
+    /// Whether the engine has set `suspended` since the lease was last acquired or renewed.
+    #[serde(skip)]
+    overrides_suspension: bool,
+    /// Whether the checkpoint that the controller last read or wrote has a suspension.
+    #[serde(skip)]
+    pub saved_suspension: bool,
+    /// The same for the checkpoint in the latest renewal, if that has one.
+    #[serde(skip)]
+    pub(super) pending_suspension: Option<bool>,
     /// The requested shutdown, if any.
     pub shutdown: Option<Shutdown>,
     /// Number of failures that this controller reported or inherited from its predecessor.
@@ -262,6 +274,7 @@ impl ControllerModel {
                     // ignored the executors of intermediate incarnations while another controller
                     // was the leader, so it has not observed their terminations.
                     let previous = std::mem::replace(&mut self.incarnation, *incarnation);
+                    self.inherit_orders(memory, previous == 0 || *incarnation > previous + 1);
                     self.unsettled.extend(self.executors.keys());
                     for (id, record) in &mut self.executors {
                         record.failed_write = None;
@@ -271,7 +284,12 @@ impl ControllerModel {
                     }
                     self.held_until = Some(*until);
                 }
-                LeaseResult::Renewed { until } => self.held_until = Some(*until),
+                LeaseResult::Renewed { until } => {
+                    self.held_until = Some(*until);
+                    self.overrides_suspension = false;
+                    self.saved_suspension =
+                        self.pending_suspension.unwrap_or(self.saved_suspension);
+                }
                 LeaseResult::HeldByOther | LeaseResult::Lost | LeaseResult::Gone => {
                     self.held_until = None
                 }
@@ -310,6 +328,24 @@ impl ControllerModel {
             }
             _ => {}
         }
+    }
+
+    /// LIVE-2: applies the orders in a checkpoint. A suspension changes only if another controller
+    /// has changed it, and the engine has not spoken since.
+    fn inherit_orders(&mut self, memory: &Checkpoint, follows_other: bool) {
+        let known = std::mem::replace(&mut self.saved_suspension, memory.suspended);
+        let is_inherited = follows_other && known != memory.suspended && !self.overrides_suspension;
+        self.on_desired_change(&DesiredChange {
+            suspend: is_inherited.then_some(memory.suspended),
+            release: memory.removals.keys().copied().collect(),
+            ..DesiredChange::default()
+        });
+        self.overrides_suspension = false;
+    }
+
+    /// COST: returns whether the fleet is configured to shut down when it is idle.
+    pub(super) fn ends_when_idle(&self) -> bool {
+        self.idle_shutdown.is_some()
     }
 
     /// Removes the records of finished executors, once their loss was reported to the engine if
@@ -410,7 +446,7 @@ impl ControllerModel {
             self.released_groups.insert(group.clone());
         }
         if let Some(suspended) = change.suspend {
-            self.suspended = suspended;
+            (self.suspended, self.overrides_suspension) = (suspended, true);
         }
         if self.suspended {
             // A group that is added during a suspension is suspended too, and drains that this

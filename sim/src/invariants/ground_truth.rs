@@ -424,8 +424,12 @@ impl GroundTruth {
             Output::Close { request } => {
                 model.requests.remove(request);
             }
-            Output::Lease(LeaseOperation::Renew { incarnation, .. }) => {
-                model.incarnation = *incarnation
+            Output::Lease(LeaseOperation::Renew {
+                incarnation,
+                memory,
+            }) => {
+                model.incarnation = *incarnation;
+                model.pending_suspension = memory.as_ref().map(|memory| memory.suspended);
             }
             Output::Lease(LeaseOperation::Remove) => model.removed_lease = true,
             _ => {}

@@ -23,6 +23,7 @@ mod monotonic_view;
 mod no_leaked_pods;
 mod no_phantom_executors;
 mod one_open_write;
+mod orders_survive;
 mod paced_creates;
 mod pending_limit;
 pub mod properties;
@@ -334,6 +335,7 @@ pub fn all_invariants() -> Vec<Box<dyn Invariant>> {
         Box::<paced_creates::PacedCreates>::default(),
         Box::<serving_executors_stay::ServingExecutorsStay>::default(),
         Box::<drain_deadlines::DrainDeadlines>::default(),
+        Box::<orders_survive::OrdersSurvive>::default(),
         Box::<convergence::Convergence>::default(),
         Box::<no_phantom_executors::NoPhantomExecutors>::default(),
         Box::<bounded_start_attempts::BoundedStartAttempts>::default(),

@@ -159,7 +159,8 @@ impl Simulation {
     pub(super) fn send_engine_state(&mut self, serial: u32) {
         let whole = DesiredChange {
             whole: Some(self.desired.groups.clone()),
-            suspend: Some(self.desired.suspended),
+            // LIVE-2: every other process learns of a suspension only from the checkpoint.
+            suspend: Some(self.desired.suspended).filter(|on| !on || serial % 2 == 1),
             shutdown: self.desired.shutdown,
             ..DesiredChange::default()
         };

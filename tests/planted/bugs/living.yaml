@@ -174,3 +174,12 @@ dead-holder-trusted:
     - file: core/src/rules/live/shutdown.rs
       text: "|| !self.config.awaits_renewal_at_shutdown() {"
       becomes: "|| PLANTED || !self.config.awaits_renewal_at_shutdown() {"
+
+suspension-is-not-saved:
+  rule: LIVE-2
+  what: the checkpoint lacks a suspension, so the next controller starts executors
+  found-by: [scenarios, S21]
+  edits:
+    - file: core/src/rules/live/orders.rs
+      text: memory.suspended = self.saves_suspension(config);
+      becomes: memory.suspended = self.saves_suspension(config) && !PLANTED;

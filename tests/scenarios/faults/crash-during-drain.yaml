@@ -1,4 +1,4 @@
-scenario: the engine must repeat a drain that a crash interrupted, and the running executor is kept until then
+scenario: the next controller continues a drain that a crash interrupted, and asks for it only once
 about: LIVE-2, SHRINK-2, LIVE-1; fault 55 (materialize#15947)
 config: {drain_timeout: 5m, start_timeout: never, max_failures: 100}
 groups: {default: {target: 2}}
@@ -11,11 +11,10 @@ steps:
 - expect: {drain: [2]}
 - crash: {list: {"1-1": running, "1-2": running}}
 - engine: {registered: ["1-1", "1-2"]}
-- advance: 1h
-- expect: {}
-- state: {default: {target: 1, counting: 2, running: 2, unmet: [excess]}}
-- engine: {release: ["1-2"]}
 - expect: {drain: ["1-2"]}
+- state: {default: {target: 1, counting: 1}}
+- engine: {release: ["1-2"]}
+- expect: {}
 - engine: {drained: ["1-2"]}
 - pods: {"1-2": gone}
 - expect: {delete: ["1-2"], lose: {"1-2": released}}

@@ -1,5 +1,5 @@
-scenario: a crash discards a drain and its timeout, until the engine releases the executor again
-about: LIVE-2, SHRINK-2; drains are the engine's to repeat
+scenario: after a crash, a drain continues with its full timeout
+about: LIVE-2, SHRINK-2
 config: {drain_timeout: 5m, register_timeout: never}
 groups: {default: {target: 2}}
 steps:
@@ -12,9 +12,6 @@ steps:
 - advance: 4m
 - crash: {list: {"1-1": running, "1-2": running}}
 - engine: {registered: ["1-1", "1-2"]}
-- advance: 10m
-- expect: {}
-- engine: {release: ["1-2"]}
 - expect: {drain: ["1-2"]}
 - advance: 299999ms
 - expect: {}

@@ -1,4 +1,4 @@
-scenario: the engine must repeat a kill that a crash prevented, while an excess is detected again
+scenario: the next controller repeats a kill that a crash prevented, and keeps a victim that is needed again
 about: LIVE-2, SHRINK-1, SHRINK-2; 1 was killed, 2 was a victim
 config: {pending_protection: 60s, start_timeout: never, register_timeout: never}
 groups: {default: {target: 2}}
@@ -13,10 +13,7 @@ steps:
 - expect: {delete: [1, 2], create: [3]}
 - replies: {delete: ok}
 - crash: {list: {"1-1": running, "1-2": {pending: {on_node: true}}}}
-- expect: {delete: ["1-2"]}
-- engine: {registered: ["1-1"]}
-- expect: {}
-- engine: {kill: ["1-1"]}
-- expect: {delete: ["1-1"], create: ["2-1"]}
-- pods: {"1-1": gone, "1-2": gone}
-- expect: {lose: {"1-1": killed, "1-2": shrunk}}
+- expect: {delete: ["1-1"]}
+- pods: {"1-1": gone}
+- expect: {lose: {"1-1": killed}}
+- state: {default: {target: 1, counting: 1}}

@@ -1,5 +1,5 @@
 scenario: if a fleet is suspended when its controller crashes, the next controller releases its executors
-about: SHRINK-4, LIVE-2; the engine says again what it wants, and drains are asked for anew
+about: SHRINK-4, LIVE-2; the checkpoint has the suspension, and drains are requested again
 config: {drain_timeout: 5m, start_timeout: never, stuck_after: 1h}
 groups: {default: {target: 2}}
 steps:

@@ -27,8 +27,8 @@ const HELD_BACK: [(Unmet, &str, &str); 4] = [
     (
         Unmet::Suspended,
         "suspended",
-        "to be created once a target changes or the fleet is resumed: it was suspended while \
-         idle (max_idle)",
+        "to be created once the fleet is resumed or, if it was suspended while idle (max_idle), \
+         a target changes",
     ),
     (
         Unmet::BackingOff,

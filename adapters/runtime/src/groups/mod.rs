@@ -168,7 +168,8 @@ impl Handle {
     /// The fleet has ended.
     pub fn update(&self, change: DesiredChange) -> Result<(), Closed> {
         let mut desired = lock(&self.desired);
-        for (group, _) in change.whole.iter().flatten().chain(&change.groups) {
+        let specs = change.whole.iter().flatten().chain(&change.groups);
+        for group in specs.map(|(group, _)| group).chain(&change.remove) {
             desired
                 .origins
                 .record_set(group, wall_clock(&*self.cluster));
@@ -186,10 +187,6 @@ impl Handle {
         } = &mut *desired;
         let mut groups = own_rolls.merge_newer(rolls, desired_groups).into_iter();
         groups.try_for_each(|group| self.resubmit_group(&mut desired, group))
-    }
-
-    pub(super) fn rolls(&self) -> Rolls {
-        lock(&self.desired).rolls.clone()
     }
 
     /// Resubmits a group's templates after a rollout has changed their hashes.

@@ -32,9 +32,11 @@ pub(crate) struct TargetOrigins {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Origin {
+    /// Whether the fleet file or builder has the group.
+    is_declared: bool,
     /// The target in the fleet file or builder, if that has one.
     configured: Option<u64>,
-    /// When the target was last set at run time.
+    /// When the target was last set, or the group removed, at run time.
     set_at: Option<Timestamp>,
 }
 
@@ -46,7 +48,7 @@ impl TargetOrigins {
         if configured.is_some() && configured != origin.configured {
             origin.set_at = None;
         }
-        origin.configured = configured;
+        (origin.is_declared, origin.configured) = (true, configured);
     }
 
     /// Records that the group's target was just set at run time.
@@ -63,7 +65,7 @@ impl TargetOrigins {
     /// Drops the origins of groups that are neither configured nor in the desired state.
     pub fn retain_groups(&mut self, groups: &BTreeMap<Group, DesiredGroup>) {
         self.groups
-            .retain(|group, origin| origin.configured.is_some() || groups.contains_key(group));
+            .retain(|group, origin| origin.is_declared || groups.contains_key(group));
     }
 }
 
@@ -76,13 +78,15 @@ impl DesiredState {
             return None;
         }
         let is_ending = self.shutdown.is_some_and(|mode| mode != Shutdown::Leave);
-        let groups = self.groups.iter().filter(|_| !is_ending);
-        let groups = groups.map(|(group, spec)| {
+        let names = self.groups.keys().chain(self.origins.groups.keys());
+        let groups = names.filter(|_| !is_ending).map(|group| {
             let origin = self.origins.groups.get(group).copied().unwrap_or_default();
+            let spec = self.groups.get(group);
             let saved = SavedTarget {
-                target: spec.target,
+                target: spec.map_or(0, |spec| spec.target),
                 configured: origin.configured,
                 set_at: origin.set_at,
+                removed: spec.is_none(),
             };
             (group.clone(), saved)
         });
@@ -95,10 +99,10 @@ impl DesiredState {
 
 /// # Save targets
 impl Handle {
-    /// Waits until the current targets are saved for the next driver (see
-    /// [`keep_targets`](crate::FleetBuilder::keep_targets)), but for at most two seconds. Returns
-    /// immediately if this controller does not save targets, does not hold the Lease, or cannot
-    /// write it. Targets are also saved without this call.
+    /// Waits until the current targets, suspension, rollouts, releases and kills are saved for the
+    /// next driver, but for at most two seconds. Returns immediately if this controller does not
+    /// [save targets](crate::FleetBuilder::keep_targets), does not hold the Lease, or cannot write
+    /// it. All of them are also saved without this call.
     pub async fn flush_targets(&self) {
         if lock(&self.desired).origins.is_saving {
             let saved = query(&self.inputs, Message::FlushTargets);
@@ -122,7 +126,12 @@ impl Handle {
                 continue;
             }
             origin.set_at = saved.set_at;
-            if spec.target != saved.target {
+            if saved.removed {
+                diagnostics.push(Diagnostic::RemovalRestored {
+                    group: group.clone(),
+                });
+                change.remove.insert(group.clone());
+            } else if spec.target != saved.target {
                 diagnostics.push(Diagnostic::TargetRestored {
                     group: group.clone(),
                     target: saved.target,
@@ -141,6 +150,15 @@ impl Handle {
 }
 
 impl Internals<'_> {
+    /// Removes a group that a reload has removed from the fleet file. A later file may have it again.
+    pub fn remove_configured_group(&self, group: Group) {
+        let mut desired = lock(&self.desired);
+        desired.origins.groups.remove(&group);
+        let mut change = DesiredChange::default();
+        change.remove.insert(group);
+        let _ = self.change(&mut desired, change);
+    }
+
     /// Records the target that the fleet file has for a group that a reload has added.
     pub fn record_configured_target(&self, group: Group, target: Option<u64>) {
         let mut desired = lock(&self.desired);

@@ -7,7 +7,8 @@ use evenkeel_port::util::lock;
 /// # Suspend, resume and stop
 impl Handle {
     /// With `true`, releases all executors and creates no new ones. The targets are kept, and apply
-    /// again after `suspend(false)`. [`resume`](Self::resume) does not end a suspension.
+    /// again after `suspend(false)`. [`resume`](Self::resume) does not end a suspension, and
+    /// neither does a restart of the driver.
     ///
     /// # Errors
     /// The fleet has ended.

@@ -57,11 +57,14 @@ pub(crate) fn save_checkpoint(
 }
 
 /// Shrinks the checkpoint by dropping the older half of the failures. If there are no failures,
-/// drops half of the backoffs and half of the per-group state instead.
+/// drops half of the removals, of the backoffs and of the per-group state instead.
 fn halve(memory: &mut Checkpoint) {
     let lists = [&mut memory.failures, &mut memory.startup_failures];
     if lists.iter().all(|list| list.is_empty()) {
         memory.asleep = None;
+        let half = memory.removals.len() / 2;
+        let kept = std::mem::take(&mut memory.removals).into_iter();
+        memory.removals = kept.take(half).collect();
         let half = memory.backoffs.len() / 2;
         let kept = std::mem::take(&mut memory.backoffs).into_iter();
         memory.backoffs = kept.take(half).collect();

@@ -142,14 +142,6 @@ impl LeaseKeeper {
         SavedTargets::read(&self.last_known.as_ref()?.spec)
     }
 
-    /// Returns a renewal that keeps the Lease's incarnation and checkpoint.
-    pub(super) fn extra_renewal(&self) -> Option<LeaseOperation> {
-        Some(LeaseOperation::Renew {
-            incarnation: self.last_known.as_ref()?.spec.transitions,
-            memory: None,
-        })
-    }
-
     /// Returns a human-readable description of the holder that this keeper is waiting for, or
     /// `None` if there is none or it is unknown.
     #[must_use]
@@ -417,8 +409,8 @@ impl LeaseKeeper {
             renewed: Some(wall),
             ..last_known.spec.clone()
         };
-        // Keep the per-group state, because the executors keep running, and the idle suspension, so
-        // that no executors are created for a suspended fleet.
+        // Keep the per-group state and the removals, because the executors keep running, and a
+        // suspension, so that no executors are created for a suspended fleet.
         let checkpoint = Checkpoint {
             failures: Vec::new(),
             halted: false,

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 /// The Lease annotation that stores the targets.
 const TARGETS_ANNOTATION: &str = "evenkeel.dev/targets";
 
-/// Maximum number of groups in the annotation. An entry has at most 170 bytes, so the annotation
+/// Maximum number of groups in the annotation. An entry has at most 175 bytes, so the annotation
 /// takes at most a third of the 256 KiB that the API server allows per object.
 const MAX_GROUPS: usize = 500;
 
@@ -32,6 +32,9 @@ pub(crate) struct SavedTarget {
     /// When the target was set at run time, or `None` if it is still the configured one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub set_at: Option<Timestamp>,
+    /// Whether the group is configured, but was removed at run time. Its target is then 0.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub removed: bool,
 }
 
 /// The annotation's value.
@@ -76,7 +79,7 @@ impl SavedTargets {
     pub fn write(&self, spec: &mut LeaseSpec) {
         let mut groups = Vec::from_iter(self.groups.clone());
         groups.sort_by_key(|(_, saved)| {
-            let is_unchanged = saved.target == saved.configured.unwrap_or(0);
+            let is_unchanged = saved.target == saved.configured.unwrap_or(0) && !saved.removed;
             (is_unchanged, saved.configured.is_none())
         });
         let stored = Stored {
@@ -97,7 +100,7 @@ impl SavedTargets {
     /// Returns whether both have the same targets, regardless of when they were set. An engine may
     /// resend its targets often, and that alone must not cause a write.
     pub fn is_equivalent(&self, other: &Self) -> bool {
-        let values = |saved: &SavedTarget| (saved.target, saved.configured);
+        let values = |saved: &SavedTarget| (saved.target, saved.configured, saved.removed);
         let (ours, theirs) = (self.groups.values(), other.groups.values());
         self.owner == other.owner
             && self.groups.keys().eq(other.groups.keys())
@@ -140,6 +143,7 @@ mod tests {
             target,
             configured: Some(configured),
             set_at: "2026-12-17T12:01:00.123456789Z".parse().ok(),
+            removed: false,
         }
     }
 

@@ -2,7 +2,10 @@
 //! executors (SPOT). Each pod is created protected, and is marked as evictable while it is idle.
 //! Updates run in the background and do not affect the core's decisions.
 
-use super::message::{Message, query};
+use super::{
+    message::{Message, query},
+    write_permit::WritePermits,
+};
 use crate::groups::{desired::DesiredState, request::RequestMaker};
 use evenkeel_core::{
     ExecutorId, Name, Snapshot, Uid,
@@ -31,8 +34,7 @@ use tokio::{
 const SYNC_INTERVAL: Duration = Duration::from_secs(10);
 /// Maximum number of concurrent patch requests.
 const MAX_CONCURRENT_PATCHES: usize = 8;
-/// Maximum number of pods patched per sync. The next sync first checks that this controller still
-/// holds the lease.
+/// Maximum number of pods patched per sync.
 const MAX_PATCHES_PER_SYNC: usize = 400;
 /// Timeout for each patch request.
 const PATCH_TIMEOUT: Duration = Duration::from_secs(30);
@@ -93,6 +95,7 @@ pub(crate) async fn sync_annotations(
     cluster: Arc<dyn Cluster>,
     desired: Arc<Mutex<DesiredState>>,
     inputs: mpsc::UnboundedSender<Message>,
+    permits: WritePermits,
 ) {
     let mut state = ProtectionState::default();
     loop {
@@ -116,11 +119,11 @@ pub(crate) async fn sync_annotations(
                 uid,
                 annotations: annotations.collect(),
             };
-            let cluster = &cluster;
+            let (cluster, permit) = (&cluster, permits.issue(&snapshot));
             async move {
-                let outcome = timeout(PATCH_TIMEOUT, cluster.submit(request)).await;
+                let outcome = timeout(PATCH_TIMEOUT, permit.run(cluster.submit(request))).await;
                 let unclear = Outcome::Unclear(Failure::TimedOut.into());
-                (id, busy, outcome.unwrap_or(unclear))
+                (id, busy, outcome.ok().flatten().unwrap_or(unclear))
             }
         });
         let mut patches = std::pin::pin!(patches.buffer_unordered(MAX_CONCURRENT_PATCHES));

@@ -31,7 +31,7 @@ pub(crate) enum Message {
     Config(Box<Config>),
     /// A watch was opened successfully.
     WatchOpened,
-    /// The sender is dropped once the current targets are saved, or cannot be.
+    /// The sender is dropped once the current targets and orders are saved, or cannot be.
     FlushTargets(oneshot::Sender<()>),
     /// Requests the controller's snapshot.
     Snapshot(oneshot::Sender<Snapshot>),

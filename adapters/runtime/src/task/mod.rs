@@ -84,8 +84,6 @@ pub(super) struct Task {
     pub zones: BTreeMap<Name, String>,
     /// `None` while a lease operation is in flight, because its task owns the value.
     pub lease: Option<Lease>,
-    /// A lease operation of the controller that waits for an extra write of the targets to finish.
-    pub deferred_lease_operation: Option<LeaseOperation>,
     pub write_permits: WritePermits,
     pub target_saver: TargetSaver,
     pub recorder: Recorder,
@@ -113,8 +111,6 @@ pub(super) enum TaskResult {
     Nothing,
     Stream(RequestId),
     Lease(Lease, LeaseResult),
-    /// The result of an extra Lease write that saves the targets.
-    TargetsSaved(Lease, LeaseResult),
     /// The grace period of an executor reported as failed has expired. It is killed unless it has
     /// reconnected.
     GraceExpired(ExecutorId, Name, Instant),
@@ -122,8 +118,8 @@ pub(super) enum TaskResult {
     RetentionExpired(evenkeel_core::Uid),
     /// Whether the owner reference was set on all executors.
     OwnerSet(bool),
-    /// The result of adding the owner to objects that had none.
-    OwnerRepaired(Result<(), Failure>),
+    /// The result of adding the owner to objects that had none, or `None` if the lease was lost.
+    OwnerRepaired(Option<Result<(), Failure>>),
     /// The result of re-reading the owner.
     OwnerFetched(Result<Option<OwnerReference>, Failure>),
     /// A create was rejected for its pod's security context. The controller has not received the
@@ -150,7 +146,7 @@ impl Task {
     pub async fn run(mut self) -> Result<(), RunError> {
         let mut turn = 0;
         loop {
-            self.save_changed_targets();
+            let needs_renewal = self.needs_lease_write();
             if self.inbox.is_empty() {
                 if std::mem::take(&mut self.needs_group_cleanup) {
                     self.clean_up_groups();
@@ -161,7 +157,11 @@ impl Task {
                 self.pending_reasons
                     .update_queued(self.controller.snapshot());
             }
-            let input = match self.next_wakeup(&mut turn).await {
+            let wakeup = match needs_renewal {
+                true => Wakeup::Message(Input::RenewLease.into()),
+                false => self.next_wakeup(&mut turn).await,
+            };
+            let input = match wakeup {
                 Wakeup::Message(message) => self.on_message(message),
                 Wakeup::TaskFinished(Ok(result)) => self.on_task_finished(result),
                 Wakeup::TaskFinished(Err(error)) if error.is_panic() => {
@@ -173,7 +173,6 @@ impl Task {
             };
             if input.is_some_and(|input| self.handle_input(input)) {
                 self.flush_record();
-                self.finish_pool_cleanups().await;
                 self.meter.record_requests(inspect(&*self.cluster).calls());
                 self.meter.reset_gauges();
                 return Ok(());
@@ -211,12 +210,6 @@ impl Task {
         match result {
             TaskResult::Nothing => {}
             TaskResult::Lease(lease, result) => return self.on_lease_result(lease, result),
-            TaskResult::TargetsSaved(lease, result) => {
-                self.target_saver.on_lease_result(&result);
-                self.lease = Some(lease);
-                let operation = self.deferred_lease_operation.take()?;
-                self.start_lease_operation(operation);
-            }
             TaskResult::Stream(request) => drop(self.streams.remove(&request)),
             TaskResult::GraceExpired(executor, reason, at) => {
                 return self.lost.expire(executor, reason, at);
@@ -231,7 +224,8 @@ impl Task {
             }
             TaskResult::RetentionExpired(uid) => self.on_retention_expired(uid),
             TaskResult::OwnerSet(all) => self.owner_state.all_owned &= all,
-            TaskResult::OwnerRepaired(result) => self.on_owner_repaired(result),
+            TaskResult::OwnerRepaired(Some(result)) => self.on_owner_repaired(result),
+            TaskResult::OwnerRepaired(None) => self.owner_state.on_repair_canceled(),
             TaskResult::OwnerFetched(found) => self.on_owner_fetched(found),
         }
         None
@@ -253,7 +247,7 @@ impl Task {
                 }
             }
             (Lease::On(keeper), LeaseResult::Held { .. }) => {
-                has_restored_targets = self.inherit_targets(keeper.saved_targets());
+                has_restored_targets = self.inherit_targets(keeper.saved_targets(), keeper.rolls());
                 // Resume rollouts before the pods are relisted, so that the controller never acts
                 // on outdated template hashes.
                 let _ = self.handle.resume_rollouts(keeper.rolls());
@@ -298,7 +292,8 @@ impl Task {
                     let _ = self.inputs.send(input.into());
                     return None;
                 }
-                self.target_saver.needs_check |= matches!(input, Input::Desired(_));
+                self.target_saver.needs_check |=
+                    matches!(input, Input::Desired(_) | Input::Lease(_));
                 return Some(input);
             }
             Message::Lost {
@@ -411,6 +406,7 @@ impl Task {
         let may_idle_out = !matches!(input, Input::Desired(_)) && is_running(&self.controller);
         self.observe(Step::Input(&self.controller, at, &input));
         self.controller.observe(at, input);
+        self.write_permits.update(self.controller.snapshot());
         self.clean_up_pool_pods_at_shutdown();
         if may_idle_out && !is_running(&self.controller) {
             self.handle
@@ -418,7 +414,6 @@ impl Task {
             self.emit_diagnostics(costs::idle_shutdown(&self.controller.config().costs));
         }
         let outputs: Vec<Output> = std::iter::from_fn(|| self.controller.poll()).collect();
-        self.write_permits.update(self.controller.snapshot());
         self.observe(Step::Outputs(&self.controller, at, &outputs));
         if let Some(input) = recorded_input {
             self.record(at, &input, &outputs);
@@ -627,42 +622,35 @@ impl Task {
         self.streams.insert(request, task);
     }
 
+    /// Runs a lease operation in a background task. The controller never overlaps them.
     fn start_lease_operation(&mut self, operation: LeaseOperation) {
-        // `self.lease` is `None` while a write is in flight. The controller never overlaps its own
-        // operations, so that write is the runtime saving the targets. This operation waits for it.
-        match self.lease {
-            Some(_) => self.spawn_lease_operation(operation, TaskResult::Lease),
-            None => self.deferred_lease_operation = Some(operation),
-        }
-    }
-
-    /// Runs a lease operation in a background task, whose result `finish` wraps.
-    fn spawn_lease_operation(
-        &mut self,
-        operation: LeaseOperation,
-        finish: fn(Lease, LeaseResult) -> TaskResult,
-    ) {
         let Some(mut lease) = self.lease.take() else {
             return;
         };
         if let Lease::On(keeper) = &mut lease {
-            keeper.set_rolls(self.handle.rolls());
-            let targets = self.targets_to_save();
-            keeper.set_targets(targets.clone());
-            self.target_saver.on_write_started(targets);
+            let state = self.state_to_save();
+            keeper.set_rolls(state.rolls.clone());
+            keeper.set_targets(state.targets.clone());
+            self.target_saver.on_write_started(state);
         }
+        let is_last = matches!(operation, LeaseOperation::GiveUp | LeaseOperation::Remove);
+        let cleanups = is_last.then(|| self.finish_pool_cleanups());
         let (clock, cluster) = (self.clock.clone(), self.cluster.clone());
         let third = Span(self.controller.config().living.lease_duration.0 / 3);
         let time_limit = duration(third).min(self.request_timeout());
         self.tasks.spawn(async move {
+            // The cleanups need the lease.
+            if let Some(cleanups) = cleanups {
+                cleanups.await;
+            }
             match lease {
-                Lease::Off => finish(Lease::Off, lease::always_ours(&operation)),
+                Lease::Off => TaskResult::Lease(Lease::Off, lease::always_ours(&operation)),
                 Lease::On(mut keeper) => {
                     let operation_future =
                         run_lease_operation(&clock, &*cluster, &mut keeper, operation);
                     let result = timeout(time_limit, operation_future).await;
                     let result = result.unwrap_or(LeaseResult::Failed(Failure::TimedOut));
-                    finish(Lease::On(keeper), result)
+                    TaskResult::Lease(Lease::On(keeper), result)
                 }
             }
         });

@@ -54,6 +54,11 @@ enum Repair {
 }
 
 impl OwnerState {
+    /// Makes the repair due again, for when the controller has regained the lease.
+    pub fn on_repair_canceled(&mut self) {
+        self.repair = Repair::Due;
+    }
+
     /// Returns the current problems with the owner.
     pub fn problems(&self) -> impl Iterator<Item = Problem> {
         let not_set = self
@@ -112,8 +117,10 @@ impl Task {
         // The repair covers everything that has been seen so far.
         self.take_ownerless();
         let cluster = self.cluster.clone();
-        self.tasks
-            .spawn(async move { TaskResult::OwnerRepaired(own(&*cluster, &owner).await) });
+        let permit = self.write_permits.issue(self.controller.snapshot());
+        self.tasks.spawn(async move {
+            TaskResult::OwnerRepaired(permit.run(own(&*cluster, &owner)).await)
+        });
     }
 
     /// Records the result of a repair, and reports it unless it repeats the last failure.
@@ -145,12 +152,13 @@ impl Task {
             // This call also covers the objects that have been seen without an owner.
             self.take_ownerless();
             let cluster = self.cluster.clone();
+            let permit = self.write_permits.issue(self.controller.snapshot());
             self.tasks.spawn(async move {
-                let owned = own(&*cluster, &owner).await;
-                if let Err(why) = &owned {
+                let owned = permit.run(own(&*cluster, &owner)).await;
+                if let Some(Err(why)) = &owned {
                     tracing::warn!(target: "evenkeel::runtime::task::owner", ?why, "cannot set the owner reference on all executors");
                 }
-                TaskResult::OwnerSet(owned.is_ok())
+                TaskResult::OwnerSet(owned == Some(Ok(())))
             });
         }
     }

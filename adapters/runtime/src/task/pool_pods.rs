@@ -208,7 +208,9 @@ impl Task {
         lock(&self.handle.pool_pods).due.remove(&executor);
         while cleanups.try_join_next().is_some() {}
         if self.controller.snapshot().is_acting() {
-            cleanups.spawn(send_cleanup(self.cluster.clone(), request, time_limit));
+            let permit = self.write_permits.issue(self.controller.snapshot());
+            let cleanup = send_cleanup(self.cluster.clone(), request, time_limit);
+            cleanups.spawn(async move { _ = permit.run(cleanup).await });
         } else {
             hidden.remove(uid);
         }
@@ -225,11 +227,11 @@ impl Task {
         }
     }
 
-    /// Waits for the cleanups in flight, for at most one request timeout.
-    pub(super) async fn finish_pool_cleanups(&mut self) {
+    /// Returns a future that waits for the cleanups in flight, for at most one request timeout.
+    pub(super) fn finish_pool_cleanups(&mut self) -> impl Future<Output = ()> + use<> {
         let time_limit = self.request_timeout();
         let cleanups = std::mem::take(&mut self.retained_pods.cleanups);
-        let _ = timeout(time_limit, cleanups.join_all()).await;
+        async move { _ = timeout(time_limit, cleanups.join_all()).await }
     }
 }
 

@@ -1,12 +1,10 @@
-//! Saves the targets in the Lease as soon as they change, and restores them after the Lease is
-//! acquired (LIVE-2).
+//! Has the controller renew its Lease as soon as the targets or other orders change, and restores
+//! the targets after the Lease is acquired (LIVE-2).
 //!
-//! Every Lease write includes the current targets. The next renewal can be seconds away, so a change
-//! also triggers an extra write. The controller does not see that write: it learns of a lost Lease
-//! from its next renewal, as it would otherwise.
+//! Every Lease write includes the current state, but the next renewal can be seconds away.
 
-use super::{Lease, Task, TaskResult};
-use crate::lease::saved_targets::SavedTargets;
+use super::{Lease, Task};
+use crate::{groups::rolls::Rolls, lease::saved_targets::SavedTargets};
 use evenkeel_core::{
     input::{LeaseResult, Phase},
     observed::{Listing, PodView},
@@ -14,18 +12,26 @@ use evenkeel_core::{
 use evenkeel_port::util::lock;
 use tokio::sync::oneshot;
 
-/// The progress of saving the targets.
+/// The state that the runtime writes to the Lease, besides the controller's checkpoint.
+#[derive(Debug)]
+pub(crate) struct SavedState {
+    /// The targets, or `None` if saving them is off.
+    pub targets: Option<SavedTargets>,
+    pub rolls: Rolls,
+}
+
+/// The progress of saving the state.
 #[derive(Debug, Default)]
 pub(crate) struct TargetSaver {
-    /// Set when the targets or the state of the Lease may have changed.
+    /// Set when the desired state or the Lease may have changed.
     pub needs_check: bool,
     /// Whether the last Lease operation showed that this controller holds the Lease and can write
     /// it. After a failure, only the controller's renewals retry, with their backoff.
     can_write: bool,
-    /// The targets in the Lease, or `None` if they are unknown.
-    saved: Option<SavedTargets>,
-    /// The targets in the write that is in flight, and the callers that wait for it.
-    in_flight: (Option<SavedTargets>, Vec<oneshot::Sender<()>>),
+    /// The state in the Lease, or `None` if it is unknown.
+    saved: Option<SavedState>,
+    /// The state in the write that is in flight, and the callers that wait for it.
+    in_flight: (Option<SavedState>, Vec<oneshot::Sender<()>>),
     /// The callers that wait for the next write. Dropping a sender wakes its caller.
     waiters: Vec<oneshot::Sender<()>>,
     /// Targets that were saved under another owner. Deleting that owner may have ended the fleet,
@@ -34,21 +40,18 @@ pub(crate) struct TargetSaver {
 }
 
 impl TargetSaver {
-    /// Wakes `waiter` once the current targets are saved, or cannot be.
+    /// Wakes `waiter` once the current state is saved, or cannot be.
     pub fn add_waiter(&mut self, waiter: oneshot::Sender<()>) {
         self.waiters.push(waiter);
         self.needs_check = true;
     }
 
-    /// Records the start of a Lease operation that writes `targets`.
-    pub fn on_write_started(&mut self, targets: Option<SavedTargets>) {
-        if !targets
-            .as_ref()
-            .is_some_and(|targets| self.is_saved(targets))
-        {
+    /// Records the start of a Lease operation that writes `state`.
+    pub fn on_write_started(&mut self, state: SavedState) {
+        if !self.is_saved(&state) {
             self.saved = None;
         }
-        self.in_flight = (targets, std::mem::take(&mut self.waiters));
+        self.in_flight = (Some(state), std::mem::take(&mut self.waiters));
     }
 
     /// Records the result of a Lease operation.
@@ -62,40 +65,53 @@ impl TargetSaver {
         self.needs_check = true;
     }
 
-    fn is_saved(&self, targets: &SavedTargets) -> bool {
-        self.saved
-            .as_ref()
-            .is_some_and(|saved| saved.is_equivalent(targets))
+    fn is_saved(&self, state: &SavedState) -> bool {
+        self.saved.as_ref().is_some_and(|saved| {
+            let is_saved = |targets| {
+                saved
+                    .targets
+                    .as_ref()
+                    .is_some_and(|it| it.is_equivalent(targets))
+            };
+            saved.rolls == state.rolls && state.targets.as_ref().is_none_or(is_saved)
+        })
     }
 }
 
 impl Task {
-    /// Returns the targets for the next Lease write, or `None` if saving is off.
-    pub(super) fn targets_to_save(&self) -> Option<SavedTargets> {
+    /// Returns the state for the next Lease write.
+    pub(super) fn state_to_save(&self) -> SavedState {
         let undecided = self.target_saver.undecided.clone();
-        undecided.or_else(|| lock(&self.handle.desired).targets_to_save())
+        let desired = lock(&self.handle.desired);
+        SavedState {
+            targets: undecided.or_else(|| desired.targets_to_save()),
+            rolls: desired.rolls.clone(),
+        }
     }
 
-    /// Starts an extra Lease write if the targets have changed and no other write is in flight.
-    pub(super) fn save_changed_targets(&mut self) {
+    /// Returns whether the Lease lacks a change, and no other write is in flight. Engines release
+    /// executors all the time, so a removal counts only if a caller waits for it.
+    pub(super) fn needs_lease_write(&mut self) -> bool {
         if !std::mem::take(&mut self.target_saver.needs_check) {
-            return;
+            return false;
         }
-        let saver = &self.target_saver;
-        let targets = self.targets_to_save().filter(|_| saver.can_write);
-        if targets.is_none_or(|targets| saver.is_saved(&targets)) {
+        let (saver, controller) = (&self.target_saver, &self.controller);
+        let is_unsaved = saver.can_write
+            && !matches!(self.lease, Some(Lease::Off))
+            && (!saver.is_saved(&self.state_to_save())
+                || controller.has_unsaved_orders()
+                || !saver.waiters.is_empty() && controller.has_unsaved_removals());
+        if !is_unsaved {
             self.target_saver.waiters.clear();
-        } else if let Some(Lease::On(keeper)) = &self.lease
-            && let Some(renewal) = keeper.extra_renewal()
-        {
-            self.spawn_lease_operation(renewal, TaskResult::TargetsSaved);
         }
+        is_unsaved && self.lease.is_some()
     }
 
     /// Handles the targets found in a newly acquired Lease. Returns whether a change was queued for
     /// the controller.
-    pub(super) fn inherit_targets(&mut self, saved: Option<SavedTargets>) -> bool {
-        self.target_saver.saved.clone_from(&saved);
+    pub(super) fn inherit_targets(&mut self, saved: Option<SavedTargets>, rolls: Rolls) -> bool {
+        let targets = saved.clone();
+        self.target_saver.saved = Some(SavedState { targets, rolls });
         self.target_saver.undecided = None;
         let desired = lock(&self.handle.desired);
         let own = desired

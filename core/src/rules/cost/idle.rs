@@ -4,7 +4,6 @@ use crate::{
     config::{Config, EngineMode, IdlePolicy},
     controller::Controller,
     input::DesiredChange,
-    observed::Input,
     plan::WakeReason,
     snapshot::{EngineState, Executor, GroupState, Lifecycle, Snapshot, Tally},
     types::{Group, Time},
@@ -37,9 +36,7 @@ impl Controller {
             return;
         };
         let asleep = change.suspend == Some(true);
-        self.desired.apply(&change);
-        let input = Input::Desired(change);
-        self.snapshot.observe(&self.config, at, &input);
+        self.apply_own_change(at, change);
         self.snapshot.idle_state.asleep = asleep;
         self.snapshot.update_idle_timer(&self.config);
     }

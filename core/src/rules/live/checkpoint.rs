@@ -52,7 +52,7 @@ impl Snapshot {
         }
     }
 
-    /// LIVE-2: adds the per-group state other than failures to the checkpoint.
+    /// LIVE-2: adds the state other than failures to the checkpoint.
     fn save_groups(&self, config: &Config, memory: &mut Checkpoint) {
         let groups = self.groups.iter();
         let groups =
@@ -62,6 +62,7 @@ impl Snapshot {
         let groups = &mut memory.groups;
         groups.retain(|_, memory| *memory != GroupCheckpoint::default());
         memory.asleep = self.suspended_targets();
+        self.save_orders(config, memory);
     }
 
     /// LIVE-2: restores that per-group state from an earlier incarnation's checkpoint.
@@ -160,6 +161,7 @@ impl Reducer<'_> {
             // the checkpoint was written.
             self.change(id, |_, _| ());
         }
+        self.restore_removals(memory);
         self.refresh_groups();
     }
 }

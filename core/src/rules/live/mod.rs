@@ -3,6 +3,7 @@
 //! This file tracks whether the controller may act, and adopts earlier incarnations' executors.
 
 mod checkpoint;
+pub(crate) mod orders;
 pub(crate) mod renewal;
 pub(crate) mod shutdown;
 
@@ -60,6 +61,12 @@ impl Leadership {
             .before(LeaseConfig::MARGIN)
     }
 
+    /// Returns whether another controller may have written the Lease since this one last held it,
+    /// given that this one has now acquired it as `incarnation`.
+    pub fn follows_other(&self, incarnation: u32) -> bool {
+        self.incarnation == 0 || incarnation > self.incarnation.saturating_add(1)
+    }
+
     pub fn advance(&mut self, now: Time) {
         if self.held_until.is_some_and(|until| until <= now) {
             self.lose();
@@ -84,6 +91,7 @@ impl Reducer<'_> {
                 self.limiter.on_reachable();
                 self.findings.clear(&Finding::Superseded);
                 let before = self.leadership.incarnation;
+                let follows_other = self.leadership.follows_other(*incarnation);
                 self.begin_incarnation(
                     (*incarnation).max(self.leadership.incarnation.saturating_add(1)),
                 );
@@ -94,8 +102,7 @@ impl Reducer<'_> {
                 // A controller that regains the lease keeps its own state, unless another
                 // controller has run an incarnation in between and changed the checkpoint.
                 let checkpoint = memory.without_ages();
-                let changed_by_other = *incarnation > before.saturating_add(1)
-                    && checkpoint != *self.leadership.checkpoint;
+                let changed_by_other = follows_other && checkpoint != *self.leadership.checkpoint;
                 self.leadership.checkpoint = Arc::new(checkpoint);
                 if before == 0 || changed_by_other {
                     self.restore_checkpoint(memory);
@@ -193,6 +200,7 @@ impl Reducer<'_> {
         if let Some(early) = early {
             self.apply_early(id, early);
         }
+        self.resume_removal(id);
         // SERVICE: the worker may have received `stop`, so no other must be chosen in its place.
         if view.worker.recorded == RecordedState::Draining
             && self.config.fleet_policy().tracks_workers()

@@ -29,7 +29,7 @@ pub(crate) struct LeaseScheduler {
     writing: Option<CheckpointFingerprint>,
     /// The checkpoint in the in-flight request, without ages.
     #[serde(default, rename = "memory")]
-    pending_checkpoint: Option<Arc<Checkpoint>>,
+    pub(super) pending_checkpoint: Option<Arc<Checkpoint>>,
     /// Whether the last response showed that another controller holds the lease.
     pub held_by_other: bool,
     /// When the last response arrived, if it showed that the other controller is alive.
@@ -58,6 +58,10 @@ impl LeaseScheduler {
             LeaseResult::HeldByOther => Span(config.living.lease_duration.0 / 5),
             LeaseResult::Lost | LeaseResult::Gone => retry_delay(config, 0),
             LeaseResult::Failed(_) => {
+                // The write may have taken effect, so the checkpoint in the Lease is unknown.
+                if writing.is_some() && config.saves_orders() {
+                    self.written = None;
+                }
                 let delay = retry_delay(config, self.tries).min(third);
                 self.tries = self.tries.saturating_add(1);
                 delay
@@ -70,6 +74,11 @@ impl LeaseScheduler {
             let due = until.before(third).before(third);
             self.after = self.after.min(due).max(at);
         }
+    }
+
+    /// Brings the next request forward.
+    pub fn renew_at(&mut self, at: Time) {
+        self.after = self.after.min(at);
     }
 
     pub fn wake_at(&self, snapshot: &Snapshot) -> Option<(Time, WakeReason)> {

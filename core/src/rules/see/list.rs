@@ -100,6 +100,7 @@ impl Reducer<'_> {
         ids.extend(undecodable.filter_map(|name| classify::id_by_name(&self.fleet, name)));
         self.resolve_executors(bounds, &ids);
         self.resolve_early(bounds);
+        self.prune_removals();
         self.prune_tombstones(bounds, &listed);
         // If claims have been disabled, lists no longer include them. Known claims then stay
         // tracked until they are deleted.

@@ -1,7 +1,7 @@
 //! Applies changes to the desired state.
 
 use crate::{
-    input::{DesiredChange, DesiredGroup, KillReason},
+    input::{DesiredChange, DesiredGroup, KillReason, Removal},
     output::{Cause, Why},
     plan::Finding,
     rules::more::refused::MemorySizes,
@@ -48,16 +48,16 @@ impl Reducer<'_> {
             }
         }
         for id in &change.release {
-            self.release(*id, Why::Shrink2, Cause::Released);
+            self.order_removal(*id, Removal::Release);
         }
         for (id, reason) in &change.kill {
-            let cause = match reason {
-                KillReason::Asked => Cause::Killed,
-                KillReason::Unhealthy(reason) => Cause::Unhealthy {
-                    reason: reason.clone(),
-                },
-            };
-            self.mark_for_deletion(*id, Why::Shrink2, cause);
+            match reason {
+                KillReason::Asked => self.order_removal(*id, Removal::Kill),
+                KillReason::Unhealthy(reason) => {
+                    let reason = reason.clone();
+                    self.mark_for_deletion(*id, Why::Shrink2, Cause::Unhealthy { reason });
+                }
+            }
         }
     }
 

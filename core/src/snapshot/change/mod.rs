@@ -87,6 +87,7 @@ impl Reducer<'_> {
         };
         let before = self.index_keys(id, &executor);
         self.update_indices(id, &executor, &before, &IndexKeys::default());
+        self.orders.removals.remove(&id);
         self.clear_probe(id, &executor.group);
         self.refresh_group(&executor.group);
     }

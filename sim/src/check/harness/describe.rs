@@ -20,6 +20,7 @@ pub(super) fn describe_input(input: &Input) -> String {
     match input {
         Input::Wake => "time has passed".to_owned(),
         Input::Relist => "relist requested".to_owned(),
+        Input::RenewLease => "lease renewal requested".to_owned(),
         Input::Desired(_) => "engine changed the desired state".to_owned(),
         Input::Report(report) => format!("report: {report:?}"),
         Input::Lease(event) => match event {
