@@ -7,9 +7,6 @@ fleet: warm
 cluster: process
 shutdown: delete   # Ctrl-C also ends hired executors; with `leave`, they survive a restart of the driver
 
-config:
-  on_max_failures: back_off   # a group whose executors can't start does not halt the other
-
 groups:
   dask:
     target: 4

@@ -8,8 +8,7 @@ fleet: laptop
 cluster: process
 
 config:
-  engine: none                # no engine registers executors: a running executor counts as ready
-  on_max_failures: back_off   # if a group keeps failing, only that one slows down; by default the whole fleet halts
+  engine: none   # no engine registers executors: a running executor counts as ready
 
 groups:
   workers:

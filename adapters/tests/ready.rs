@@ -2,7 +2,7 @@
 
 use crate::on_fake::{healthy_cluster, no_engine, serve, start};
 use evenkeel::{
-    BlockedReason, Config, FailurePolicy, FakeCluster, Running, Shutdown, WaitError,
+    BlockedReason, Config, FakeCluster, Running, Shutdown, WaitError,
     fake::{Kind, StartFault, Verb},
 };
 use std::time::Duration;
@@ -46,11 +46,10 @@ async fn wrong_image_fails_the_wait_until_it_is_corrected() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn failed_scale_up_or_rollout_fails_the_wait_of_a_fleet_that_never_halts() {
+async fn failed_scale_up_or_rollout_fails_the_wait_of_a_fleet_that_has_worked() {
     for is_rollout in [false, true] {
-        let (cluster, mut config) = (healthy_cluster(), no_engine());
-        config.failing.on_max_failures = FailurePolicy::BackOff;
-        let fleet = start(&cluster, config, &[("a", 2)]);
+        let cluster = healthy_cluster();
+        let fleet = start(&cluster, no_engine(), &[("a", 2)]);
         assert_eq!(wait(&fleet).await, Ok(2));
         break_image(&cluster);
         let changed = match is_rollout {

@@ -241,10 +241,10 @@ pub struct TerminationConfig {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FailureConfig {
     /// Maximum number of failures tolerated within `failure_window` (FAIL-1). `None` means max(3, 2
-    /// × the sum of the groups' maximums).
+    /// × the sum of the groups' maximums). By default, setting it makes the fleet halt.
     pub max_failures: Option<u64>,
     /// The policy that applies when `max_failures` is exceeded (FAIL-1).
-    #[serde(default)]
+    #[serde(default = "crate::flight::rules::original_failure_policy")]
     pub on_max_failures: FailurePolicy,
     /// Failures stop counting at this age (FAIL-1). `None` counts them forever.
     pub failure_window: Option<Span>,
@@ -272,12 +272,27 @@ pub struct FailureConfig {
     pub rejection_retries: Option<u64>,
 }
 
+impl FailureConfig {
+    /// Returns whether the fleet halts at failure number `max_failures` + 1 (FAIL-1).
+    pub(crate) fn halts_over_budget(&self) -> bool {
+        self.on_max_failures != FailurePolicy::BackOff && !self.has_no_budget()
+    }
+
+    /// Returns whether the user has set neither a limit nor a policy (FAIL-1).
+    pub(crate) fn has_no_budget(&self) -> bool {
+        self.on_max_failures == FailurePolicy::Auto && self.max_failures.is_none()
+    }
+}
+
 /// The policy for a fleet that exceeds its failure budget (FAIL-1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum FailurePolicy {
-    /// Halt the fleet until the engine resumes it.
+    /// Like `Halt` if `max_failures` is set. Otherwise like `BackOff`, except that a fleet halts if
+    /// no executor has ever worked, and they have kept failing for a minute.
     #[default]
+    Auto,
+    /// Halt the fleet until the engine resumes it.
     Halt,
     /// Put the failing group in backoff, as after startup failures (FAIL-2). The group recovers
     /// without intervention.

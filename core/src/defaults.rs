@@ -70,7 +70,7 @@ pub fn config() -> Config {
         },
         failing: FailureConfig {
             max_failures: None,
-            on_max_failures: FailurePolicy::Halt,
+            on_max_failures: FailurePolicy::Auto,
             failure_window: Some(Span::seconds(3600)),
             healthy_after: Span::seconds(10),
             backoff_after: 2,

@@ -151,6 +151,10 @@ pub struct Checkpoint {
     pub failures: Vec<(Group, u64)>,
     /// Whether the fleet is halted (FAIL-1).
     pub halted: bool,
+    /// Whether a fleet without a failure budget still waits for its first executor that works
+    /// (FAIL-1). A fleet that an earlier version has run counts as having worked.
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub never_worked: bool,
     /// The startup failures that may still put a group in backoff, in the same form as `failures`
     /// (FAIL-2).
     pub startup_failures: Vec<(Group, u64)>,
@@ -219,6 +223,9 @@ impl Hash for Checkpoint {
         }
         if self.counted.is_some() {
             (self.past, self.counted).hash(state);
+        }
+        if self.never_worked {
+            self.never_worked.hash(state);
         }
         if self.suspended || !self.removals.is_empty() {
             (self.suspended, &self.removals).hash(state);

@@ -75,8 +75,8 @@ groups:
       summary: "Executors of {{ $labels.fleet }}/{{ $labels.group }} fail or exit at startup"
       runbook: docs/operating.md#backing_off
 
-  # More failures within failure_window (one hour) than desired executors. That is half of the default max_failures; the
-  # fleet halts when the whole budget is exhausted.
+  # More failures within failure_window (one hour) than desired executors. That is half of the default max_failures, above
+  # which a failing group backs off.
   - alert: EvenkeelFailures
     expr: >
       sum by (namespace, fleet) (max by (namespace, fleet, group) (evenkeel_failures))

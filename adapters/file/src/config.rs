@@ -89,8 +89,8 @@ keys! {
         #[serde(deserialize_with = "number")]
         max_failures: Option<u64> => failing.max_failures | "FAIL-1" | "NUMBER" | "max(3, 2 × the sum of the groups' `maximum`)" | "100",
         /// `halt` stops creates until the engine resumes; `back_off` retries the failing group one
-        /// executor at a time.
-        on_max_failures: FailurePolicy => failing.on_max_failures | "FAIL-1" | "`halt` or `back_off`" | "`halt`" | "back_off",
+        /// executor at a time. `auto` halts only if `max_failures` is set, or no executor has ever worked.
+        on_max_failures: FailurePolicy => failing.on_max_failures | "FAIL-1" | "`auto`, `halt` or `back_off`" | "`auto`" | "back_off",
         /// How long a failure counts toward `max_failures`.
         failure_window: OrNever => failing.failure_window | "FAIL-1" | "a duration, not 0, or `never`" | "`1h`" | "30m",
         /// With `engine: none`, an executor is healthy after running this long.

@@ -1,7 +1,10 @@
 //! The decisions that differ for a flight record with an older `rules_version`, which is 0 if absent.
 //! Each method returns `true` under the current rules, and its comment describes the older ones.
 
-use crate::{config::Config, types::Span};
+use crate::{
+    config::{Config, FailurePolicy},
+    types::Span,
+};
 
 impl Config {
     /// FAIL-3: every rejected create was a failure, and was replaced immediately.
@@ -92,4 +95,9 @@ impl Config {
 /// Returns the limit that applied to flight records without `api_retry_max`.
 pub(crate) fn original_api_retry_max() -> Span {
     Span::seconds(60)
+}
+
+/// Returns the policy that applied to flight records without `on_max_failures`.
+pub(crate) fn original_failure_policy() -> FailurePolicy {
+    FailurePolicy::Halt
 }

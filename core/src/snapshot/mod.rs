@@ -31,7 +31,7 @@ use crate::{
         claim::Claims,
         cost::{PastUsage, idle::IdleState},
         end::early::EarlyRegistration,
-        fail::budget::FailureBudget,
+        fail::{budget::FailureBudget, track_record::TrackRecord},
         grow::{limiter::ConcurrencyLimiter, nodes::Nodes},
         live::Leadership,
         live::orders::Orders,
@@ -145,6 +145,8 @@ pub struct FleetState {
     #[serde(rename = "governor")]
     pub(crate) limiter: ConcurrencyLimiter,
     pub(crate) budget: FailureBudget,
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    pub(crate) track_record: TrackRecord,
     #[serde(rename = "leading")]
     pub(crate) leadership: Leadership,
     pub(crate) view: View,
@@ -576,6 +578,7 @@ impl Reducer<'_> {
     fn advance(&mut self, at: Time) {
         let (before, at) = (self.now, at.max(self.now));
         self.advance_executors(at);
+        self.advance_track_record();
         self.leadership.advance(at);
         self.raise_stuck_orphans(before);
         let window = self.config.failing.failure_window;

@@ -5,7 +5,6 @@ shutdown: leave                             # hired executors survive a restart 
 
 config:
   owner: {kind: Deployment, name: driver}   # Kubernetes deletes the executors with this Deployment
-  on_max_failures: back_off                 # a group whose executors can't start does not halt the other
 
 groups:
   dask:

@@ -293,6 +293,8 @@ fn generate_failure_config(rng: &mut Generator, size: Size, config: &mut Config)
     failing.rejection_retries = rng.choose(&[Some(0), Some(0), Some(3), Some(10), None]);
     if rng.percent(20) {
         failing.on_max_failures = FailurePolicy::BackOff;
+    } else if failing.failure_window.is_none() {
+        failing.on_max_failures = FailurePolicy::Halt;
     }
 }
 

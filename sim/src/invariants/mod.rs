@@ -20,6 +20,7 @@ mod labels_and_owner;
 mod loss_reporting;
 mod memory_after_oom;
 mod monotonic_view;
+mod no_halt_after_work;
 mod no_leaked_pods;
 mod no_phantom_executors;
 mod one_open_write;
@@ -337,6 +338,7 @@ pub fn all_invariants() -> Vec<Box<dyn Invariant>> {
         Box::<drain_deadlines::DrainDeadlines>::default(),
         Box::<orders_survive::OrdersSurvive>::default(),
         Box::<convergence::Convergence>::default(),
+        Box::<no_halt_after_work::NoHaltAfterWork>::default(),
         Box::<no_phantom_executors::NoPhantomExecutors>::default(),
         Box::<bounded_start_attempts::BoundedStartAttempts>::default(),
         Box::<status_explains_shortfall::StatusExplainsShortfall>::default(),

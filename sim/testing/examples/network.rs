@@ -4,9 +4,7 @@
 //! cargo run -p evenkeel-testing --features turmoil --example network [SEEDS]
 //! ```
 
-use evenkeel::{
-    Cluster, Config, Event, ExecutorId, FailurePolicy, Fleet, Notice, PodTemplate, Shutdown,
-};
+use evenkeel::{Cluster, Event, ExecutorId, Fleet, Notice, PodTemplate, Shutdown};
 use evenkeel_testing::{Fault, Pod, Simulation};
 use std::{collections::BTreeSet, env, error::Error, io, sync::Arc, time::Duration};
 use tokio::{
@@ -60,10 +58,7 @@ async fn worker(pod: Pod) {
 
 async fn driver(cluster: Arc<dyn Cluster>) -> Result<(), Box<dyn Error>> {
     let listener = TcpListener::bind("0.0.0.0:7000").await?;
-    let mut config = Config::default();
-    config.failing.on_max_failures = FailurePolicy::BackOff;
     let mut fleet = Fleet::builder(cluster.fleet())
-        .config(config)
         .group("workers", 3, PodTemplate::from_image("worker:1")?)
         .url("driver:7000")
         .start(cluster)?;

@@ -9,6 +9,15 @@ no-halt:
       text: count > limit
       becomes: count > limit && !PLANTED
 
+work-is-forgotten:
+  rule: FAIL-1
+  what: a fleet that has worked halts like one that never has
+  found-by: [scenarios, S22]
+  edits:
+    - file: core/src/rules/fail/track_record.rs
+      text: self.track_record.has_worked = true;
+      becomes: self.track_record.has_worked = !PLANTED;
+
 backoff-for-all:
   rule: FAIL-2
   what: the backoff of one group blocks all other groups

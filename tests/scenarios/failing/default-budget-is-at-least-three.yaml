@@ -1,6 +1,6 @@
 scenario: with a largest target of 1, three failures are allowed and the fourth halts the fleet
 about: FAIL-1, GROW-5; max(3, 2 x 1)
-config: {backoff_after: 100}
+config: {backoff_after: 100, on_max_failures: halt}
 groups: {default: {target: 1}}
 steps:
 - list: {}

@@ -1,6 +1,6 @@
 scenario: the default budget is twice the sum of the groups' largest targets so far, and does not shrink with them
 about: FAIL-1; 2 x (1 + 2) = 6 failures are allowed
-config: {backoff_after: 100}
+config: {backoff_after: 100, on_max_failures: halt}
 groups: {a: {target: 1}, b: {target: 2}}
 steps:
 - expect: {create: {a: [1], b: [2, 3]}}

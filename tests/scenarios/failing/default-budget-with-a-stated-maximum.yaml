@@ -1,6 +1,6 @@
 scenario: the default budget is twice the group's configured maximum, however low its target is
 about: FAIL-1; 2 x 2 = 4 failures are allowed
-config: {backoff_after: 100}
+config: {backoff_after: 100, on_max_failures: halt}
 groups: {default: {target: 1, maximum: 2}}
 steps:
 - list: {}

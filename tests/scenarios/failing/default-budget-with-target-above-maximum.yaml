@@ -1,6 +1,6 @@
 scenario: the default budget is twice the configured maximum, even if the target is higher
 about: FAIL-1
-config: {backoff_after: 100}
+config: {backoff_after: 100, on_max_failures: halt}
 groups: {default: {target: 2, maximum: 2}}
 steps:
 - target: {default: 3}

@@ -1,5 +1,6 @@
 scenario: the failures of a removed group do not halt other groups
 about: FAIL-1
+config: {on_max_failures: halt}
 groups: {a: {target: 4}, b: {target: 1}}
 steps:
 - expect: {create: {a: [1, 2, 3, 4], b: [5]}}

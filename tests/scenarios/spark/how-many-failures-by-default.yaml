@@ -1,6 +1,6 @@
-scenario: by default, a fleet halts when its failures exceed twice the sum of its groups' largest targets
+scenario: without max_failures, the policy `halt` stops a fleet when its failures exceed twice the sum of its groups' largest targets
 about: FAIL-1 (default of max_failures, maximum); failure tracker suite, Spark's default is the same
-config: {backoff_after: 100}
+config: {backoff_after: 100, on_max_failures: halt}
 groups: {a: {target: 2}, b: {target: 0}}
 steps:
 - expect: {create: {a: [1, 2]}}

@@ -1,8 +1,6 @@
 //! Sums the squares of 1 to 30 on a fleet of executors.
 
-use evenkeel::{
-    Cluster, Config, Event, ExecutorId, FailurePolicy, Fleet, Notice, PodTemplate, Shutdown,
-};
+use evenkeel::{Cluster, Event, ExecutorId, Fleet, Notice, PodTemplate, Shutdown};
 use std::{error::Error, io, sync::Arc, time::Duration};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::task::JoinSet;
@@ -44,10 +42,7 @@ pub async fn driver(
 ) -> Result<u64, Box<dyn Error>> {
     // 1. Start a fleet of three executors.
     let listener = TcpListener::bind((bind, 0)).await?;
-    let mut config = Config::default();
-    config.failing.on_max_failures = FailurePolicy::BackOff;
     let mut fleet = Fleet::builder(cluster.fleet())
-        .config(config)
         .group("workers", 3, template)
         .url(format!("{host}:{}", listener.local_addr()?.port()))
         .start(cluster)?;

@@ -163,7 +163,7 @@ fn check_scale_up_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
 fn check_failure_keys(keys: &ConfigKeys, diagnostics: &mut Diagnostics) {
     let FailureConfig { backoff_after, .. } = defaults::config().failing;
     if let Some(max) = keys.max_failures
-        && keys.on_max_failures == FailurePolicy::Halt
+        && keys.on_max_failures != FailurePolicy::BackOff
         && u64::from(keys.backoff_after) > max.saturating_add(1)
         && keys.backoff_after != backoff_after
     {

@@ -71,7 +71,7 @@ fn check_top_level(keys: &FleetKeys, diagnostics: &mut Diagnostics) {
     let fleet_config = &keys.config;
     if let Some(max) = fleet_config.max_failures
         && fleet_config.failure_window.0.is_none()
-        && fleet_config.on_max_failures == FailurePolicy::Halt
+        && fleet_config.on_max_failures != FailurePolicy::BackOff
         && keys.run_for.is_none()
     {
         diagnostics.warn(

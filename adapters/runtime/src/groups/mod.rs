@@ -61,7 +61,7 @@ impl GroupSpec {
         self
     }
 
-    /// Sets the highest target you expect. It determines how many failures halt the fleet.
+    /// Sets the highest target you expect. It determines the default `max_failures`.
     #[must_use]
     pub fn maximum(mut self, maximum: Option<u64>) -> Self {
         self.maximum = maximum;

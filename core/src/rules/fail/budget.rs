@@ -53,8 +53,8 @@ impl FailureBudget {
         let at = |age: u64| Moment::from(now).before(Span(age));
         let failures = memory.failures.iter();
         let failures = failures.map(|(group, age)| (at(*age), group.clone()));
-        // Restore the halt only if the current config still halts on too many failures.
-        let halted = memory.halted && config.failing.on_max_failures == FailurePolicy::Halt;
+        // Restore the halt only if the current config can still halt the fleet.
+        let halted = memory.halted && config.failing.on_max_failures != FailurePolicy::BackOff;
         *self = Self {
             failures: failures.collect(),
             halted,

@@ -5,18 +5,22 @@
 pub(crate) mod backoff;
 pub(crate) mod budget;
 pub(crate) mod hold;
+pub(crate) mod track_record;
 
 use self::{
     backoff::RestartBackoff,
     budget::{FailureBudget, RETAINED_FAILURES},
 };
 use crate::{
-    config::{EngineMode, FailurePolicy},
+    config::EngineMode,
     observed::PodView,
     output::{Cause, Why},
     snapshot::{Executor, GroupState, Lifecycle, Reducer, Scope},
     types::{ExecutorId, Group, Span},
 };
+
+/// FAIL-1: how long a fleet that has never worked may keep failing.
+const FIRST_START_TIMEOUT: Span = Span::seconds(60);
 
 impl<S: Scope> Reducer<'_, S> {
     /// FAIL-1, FAIL-2: accounts for an executor that ended with `cause`. Each executor is counted
@@ -26,6 +30,7 @@ impl<S: Scope> Reducer<'_, S> {
             return;
         }
         executor.end_counted = true;
+        self.track_end(executor, cause);
         if matches!(cause, Cause::Evicted | Cause::Preempted | Cause::NodeLost) {
             self.count_disruption(executor);
         }
@@ -163,18 +168,34 @@ impl<S: Scope> Reducer<'_, S> {
         history.push_back((now.into(), group.clone()));
         let count = history.len() as u64;
         let oldest = (count > max_kept).then(|| history.pop_front()).flatten();
-        if !is_exempt && count > limit {
-            match self.config.failing.on_max_failures {
-                FailurePolicy::Halt => self.budget.halted = true,
-                FailurePolicy::BackOff => {
-                    let state = self.groups.get_or_new(group);
-                    state.startup.back_off(now);
-                }
+        if !is_exempt {
+            let is_over_budget = count > limit;
+            if is_over_budget && self.config.failing.halts_over_budget()
+                || self.cannot_start(group, cause, is_over_budget)
+            {
+                self.budget.halted = true;
+            } else if is_over_budget {
+                self.groups.get_or_new(group).startup.back_off(now);
             }
         }
         if let Some((_, oldest)) = oldest {
             self.uncount_failure(&oldest);
         }
+    }
+
+    /// FAIL-1: returns whether this failure shows that a fleet without a budget cannot start. A
+    /// program that keeps exiting shows that sooner than a problem of the cluster.
+    fn cannot_start(&self, group: &Group, cause: &Cause, is_over_budget: bool) -> bool {
+        let has_exited = match cause {
+            Cause::StartFailed { reason } => &**reason == "exited",
+            _ => matches!(cause, Cause::AppFailed { .. }),
+        };
+        let is_backing_off = |state: &GroupState| state.startup.backoff.is_some();
+        let first = self.budget.failures.front();
+        self.track_record.awaits_work(self.config)
+            && first.is_some_and(|(at, _)| at.age(self.now) >= FIRST_START_TIMEOUT)
+            && (is_over_budget || has_exited && self.groups.matches(group, is_backing_off))
+            && !self.has_other_active_group(group)
     }
 
     pub(crate) fn uncount_failure(&mut self, group: &Group) {
@@ -183,8 +204,8 @@ impl<S: Scope> Reducer<'_, S> {
         }
     }
 
-    /// Returns whether another group has a nonzero target and is not in backoff. If so, rejected
-    /// creates in this group do not indicate a fleet-wide problem.
+    /// Returns whether another group has a nonzero target and is not in backoff. If so, the
+    /// failures of this group do not indicate a fleet-wide problem.
     fn has_other_active_group(&self, group: &Group) -> bool {
         let mut others = self.groups.iter().filter(|(name, _)| *name != group);
         others.any(|(_, state)| state.target() > 0 && state.startup.backoff.is_none())

@@ -58,6 +58,7 @@ impl Snapshot {
         let groups =
             groups.map(|(group, state)| (group.clone(), state.checkpoint(config, group, self.now)));
         memory.groups = groups.collect();
+        memory.never_worked = self.track_record.awaits_work(config);
         self.save_usage(memory);
         let groups = &mut memory.groups;
         groups.retain(|_, memory| *memory != GroupCheckpoint::default());
@@ -135,6 +136,9 @@ impl Reducer<'_> {
             }
         });
         self.budget.restore(config, now, memory);
+        if self.leadership.incarnation > 1 && !memory.never_worked {
+            self.record_work();
+        }
         for (group, _) in &memory.failures {
             self.groups.get_or_new(group).failures += 1;
         }

@@ -120,8 +120,12 @@ impl Controller {
             None if self.lease.after <= at => LeaseOperation::Take,
             None => return,
             Some(until) => {
-                // Write a raised incarnation back immediately, but back off after a failed attempt.
-                let immediately = leadership.needs_write_back && self.lease.tries == 0;
+                // Write a raised incarnation and a fleet's failed first start (FAIL-1) immediately,
+                // but back off after a failed attempt.
+                let is_unsaved =
+                    until < Time::NEVER && self.snapshot.has_unsaved_track_record(&self.config);
+                let immediately =
+                    (leadership.needs_write_back || is_unsaved) && self.lease.tries == 0;
                 let renews = until < Time::NEVER || leadership.needs_write_back;
                 if !(immediately || renews && self.lease.after <= at) {
                     return;

@@ -182,6 +182,7 @@ impl<S: Scope> Reducer<'_, S> {
     fn apply_due_transitions(&mut self, id: ExecutorId, executor: &mut Executor) {
         let healthy = executor.started_successfully(self.config, self.now).is_ok();
         executor.was_healthy |= healthy;
+        self.track_health(id, executor);
         let is_probe = (healthy || executor.is_leaving())
             && self
                 .groups

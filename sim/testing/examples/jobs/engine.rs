@@ -1,9 +1,7 @@
 //! A small engine that runs two batches of jobs on up to eight workers. It knows nothing about the
 //! simulation, and the tests switch on its bugs.
 
-use evenkeel::{
-    Cluster, Config, Event, ExecutorId, FailurePolicy, Fleet, Notice, PodTemplate, Shutdown,
-};
+use evenkeel::{Cluster, Event, ExecutorId, Fleet, Notice, PodTemplate, Shutdown};
 use std::{
     collections::{BTreeMap, BTreeSet},
     error::Error,
@@ -64,10 +62,7 @@ pub async fn driver(
 ) -> Result<(), Box<dyn Error>> {
     let (listener, mut connections) = mpsc::unbounded_channel();
     *services.listener.lock().unwrap() = Some(listener);
-    let mut config = Config::default();
-    config.failing.on_max_failures = FailurePolicy::BackOff;
     let mut fleet = Fleet::builder(cluster.fleet())
-        .config(config)
         .group("workers", 0, PodTemplate::from_image("worker:1")?)
         .scale_down_idle(Duration::from_secs(5))
         .start(cluster)?;

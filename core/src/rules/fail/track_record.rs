@@ -1,0 +1,94 @@
+//! FAIL-1: records whether any executor of the fleet has worked, after which the default policy
+//! never halts it.
+
+use crate::{
+    config::{Config, EngineMode},
+    output::Cause,
+    snapshot::{Executor, Reducer, Scope, Snapshot},
+    types::{ExecutorId, Span, Time},
+};
+use im::OrdSet;
+use serde::{Deserialize, Serialize};
+
+/// How long a registered executor must run. A registration alone shows little, because a program
+/// may register and then exit at once.
+const MIN_RUN_TIME: Span = Span::seconds(10);
+
+/// Whether an executor has worked.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct TrackRecord {
+    has_worked: bool,
+    /// Until then, the healthy executors, each with the time at which it will have run long enough.
+    candidates: OrdSet<(Time, ExecutorId)>,
+}
+
+impl TrackRecord {
+    /// Returns whether no executor has worked yet, in a fleet whose policy depends on that.
+    pub fn awaits_work(&self, config: &Config) -> bool {
+        !self.has_worked && config.failing.has_no_budget()
+    }
+}
+
+impl Snapshot {
+    /// LIVE-2: returns whether executors are failing and none has worked, while the Lease would
+    /// tell the next incarnation otherwise.
+    pub(crate) fn has_unsaved_track_record(&self, config: &Config) -> bool {
+        self.track_record.awaits_work(config)
+            && !self.budget.failures.is_empty()
+            && !self.leadership.checkpoint.never_worked
+    }
+}
+
+impl<S: Scope> Reducer<'_, S> {
+    /// Returns when a healthy, running executor has worked.
+    fn works_at(&self, executor: &Executor) -> Option<Time> {
+        let is_healthy = executor.was_healthy && executor.is_running();
+        let seen = executor.seen().filter(|_| is_healthy)?;
+        Some(seen.since.after(match self.config.engine {
+            EngineMode::None => self.config.failing.healthy_after,
+            EngineMode::Registering => MIN_RUN_TIME,
+        }))
+    }
+
+    /// Follows an executor that may have become healthy.
+    pub(crate) fn track_health(&mut self, id: ExecutorId, executor: &Executor) {
+        if self.track_record.awaits_work(self.config)
+            && let Some(at) = self.works_at(executor)
+        {
+            match at <= self.now {
+                true => self.record_work(),
+                false => _ = self.track_record.candidates.insert((at, id)),
+            }
+        }
+    }
+
+    /// Follows an executor's end. A healthy one has worked, however briefly, unless it failed.
+    /// Without an engine, it has already run long enough.
+    pub(super) fn track_end(&mut self, executor: &Executor, cause: &Cause) {
+        let has_worked = !cause.is_failure() || self.config.engine == EngineMode::None;
+        if executor.was_healthy && has_worked || self.is_hired(executor) {
+            self.record_work();
+        }
+    }
+
+    pub(crate) fn record_work(&mut self) {
+        if self.track_record.awaits_work(self.config) {
+            self.track_record.has_worked = true;
+            self.track_record.candidates.clear();
+        }
+    }
+}
+
+impl Reducer<'_> {
+    /// Checks the candidates whose time has come. This needs no wake-up, because only a failure
+    /// depends on the result, and a failure is an input.
+    pub(crate) fn advance_track_record(&mut self) {
+        while let Some((at, id)) = self.track_record.candidates.get_min().copied()
+            && at <= self.now
+        {
+            self.track_record.candidates.remove_min();
+            self.with_executor(id, |reducer, executor| reducer.track_health(id, executor));
+        }
+    }
+}
