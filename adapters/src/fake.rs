@@ -89,7 +89,7 @@
 //!   phase. Both updates arrive together.
 //! - Node objects. Nodes have only a name and a capacity, and cannot be listed. PodGC acts after
 //!   [`FaultProfile::pod_gc`].
-//! - A second API server with a stale view, except for lists ([`World::listing_at`]). Watches
+//! - A second API server with a stale view, except for lists ([`World::list_pods_at`]). Watches
 //!   receive events immediately.
 
 pub use evenkeel_fake::{

@@ -7,10 +7,13 @@ use evenkeel::{
         ExecutorId, Group,
         config::EngineMode,
         input::Failure,
-        observed::{Outcome, Refusal, WatchEnd},
+        observed::{Denial, Outcome, Refusal, WatchEnd},
     },
     kube::{ConnectError, KubeCluster, KubeOptions, OwnerError, missing_features},
-    port::{AvoidedNodes, Cluster, LeaseError, LeaseRequest, LeaseSpec, ListParams, Request},
+    port::{
+        AvoidedNodes, Cluster, Inspect as _, LeaseError, LeaseRequest, LeaseSpec, ListParams,
+        Request,
+    },
     template::{PodContext, PodTemplate, ShortTemplate},
 };
 use evenkeel_api::answer::asks_for_restricted;
@@ -106,13 +109,13 @@ async fn create(cluster: &KubeCluster, pod: &Value) -> Outcome {
 #[track_caller]
 fn assert_refused(
     outcome: &Outcome,
-    refusal: fn(evenkeel::core::Name) -> Refusal,
+    refusal: impl Fn(evenkeel::core::Name) -> Refusal,
     expected_text: &str,
 ) {
     let message = match outcome {
         Outcome::Refused(
             Refusal::Quota(message)
-            | Refusal::NotPermitted(message)
+            | Refusal::NotPermitted(_, message)
             | Refusal::Forbidden(message)
             | Refusal::Invalid(message),
         ) => message.clone(),
@@ -120,6 +123,10 @@ fn assert_refused(
     };
     assert_eq!(*outcome, Outcome::Refused(refusal(message.clone())));
     assert!(message.contains(expected_text), "{message}");
+}
+
+fn denied(denial: Denial) -> impl Fn(evenkeel::core::Name) -> Refusal {
+    move |message| Refusal::NotPermitted(denial, message)
 }
 
 async fn create_object(admin: &Admin, path: &str, object: Value) -> Value {
@@ -266,7 +273,7 @@ async fn admission(plane: &ControlPlane) {
     let refused = create(&cluster(plane, "priority"), &important).await;
     assert_refused(
         &refused,
-        Refusal::NotPermitted,
+        denied(Denial::PriorityClassMissing),
         "no PriorityClass with name",
     );
 }
@@ -296,14 +303,14 @@ async fn webhooks(plane: &ControlPlane) {
         }
     };
     let expected_text = "failed calling webhook \"nobody.example.org\"";
-    assert_refused(&refused, Refusal::NotPermitted, expected_text);
+    assert_refused(&refused, denied(Denial::WebhookFailing), expected_text);
     let delete = Request::Delete {
         name: "before".into(),
         uid: None,
         revision: None,
     };
     let refused = cluster.submit(delete).await;
-    assert_refused(&refused, Refusal::NotPermitted, expected_text);
+    assert_refused(&refused, denied(Denial::WebhookFailing), expected_text);
     let deleted = admin.delete(&path, &json!({})).await;
     deleted.expect("deleted");
 }
@@ -364,7 +371,10 @@ async fn dry_run(plane: &ControlPlane) {
             "{refusals:?} {warnings:?}"
         );
         assert_eq!((refusals.len(), warnings.len()), expected);
-        let listing = cluster.list(ListParams::default()).await.expect("a list");
+        let listing = cluster
+            .list(ListParams::default(), Duration::MAX)
+            .await
+            .expect("a list");
         assert_eq!(listing.pods, [], "a dry run creates nothing");
     }
     let user = connect(plane.kubeconfig_for("nobody-much")).await;
@@ -396,7 +406,9 @@ async fn namespaces(plane: &ControlPlane) {
     let lease = cluster(plane, "no-such").lease(lease).await;
     let missing = LeaseError::Failed(Failure::Server(404));
     assert_eq!(lease, Err(missing), "no lease can be created either");
-    let listing = cluster(plane, "no-such").list(ListParams::default()).await;
+    let listing = cluster(plane, "no-such")
+        .list(ListParams::default(), Duration::MAX)
+        .await;
     assert!(listing.expect("an empty list").pods.is_empty());
 }
 
@@ -417,12 +429,12 @@ async fn permissions(plane: &ControlPlane) {
         .expect("the probe needs no permissions");
     assert_refused(
         &create(&cluster, &pod("a")).await,
-        Refusal::NotPermitted,
+        denied(Denial::Permission),
         "cannot create resource",
     );
     assert_eq!(
-        cluster.list(ListParams::default()).await,
-        Err(Failure::Forbidden)
+        cluster.list(ListParams::default(), Duration::MAX).await,
+        Err(Failure::Forbidden.into())
     );
     let claim = Request::CreateClaim {
         name: "c".into(),
@@ -430,7 +442,7 @@ async fn permissions(plane: &ControlPlane) {
     };
     assert_refused(
         &cluster.submit(claim).await,
-        Refusal::NotPermitted,
+        denied(Denial::Permission),
         r#"cannot create resource "persistentvolumeclaims""#,
     );
     let resize = Request::Resize {
@@ -453,7 +465,7 @@ async fn permissions(plane: &ControlPlane) {
     assert_eq!((unknown.code, &*unknown.message), (404, expected_text));
     let from = evenkeel::core::Revision::new(1).expect("not 0");
     let watch = cluster.watch(from).await.err();
-    assert_eq!(watch, Some(WatchEnd::Failed(Failure::Forbidden)));
+    assert_eq!(watch, Some(WatchEnd::Failed(Failure::Forbidden.into())));
     let owner = Owner::Object {
         api_version: None,
         kind: "ConfigMap".into(),
@@ -521,7 +533,10 @@ async fn version(plane: &ControlPlane) {
         assert!(matches!(created, Outcome::Done { .. }), "{created:?}");
         let bound = admin.bind("version", &name, "of-a-zone").await;
         bound.expect("bound");
-        cluster.list(ListParams::default()).await.expect("a list");
+        cluster
+            .list(ListParams::default(), Duration::MAX)
+            .await
+            .expect("a list");
         if cluster.zone_of("of-a-zone").is_some() {
             break;
         }
@@ -554,8 +569,8 @@ async fn credential_reload(plane: &ControlPlane) {
     let refused = Outcome::Refused(Refusal::Unauthorized);
     assert_eq!(create(&cluster, &pod("anew")).await, refused);
     assert_eq!(
-        cluster.list(ListParams::default()).await,
-        Err(Failure::Unauthorized)
+        cluster.list(ListParams::default(), Duration::MAX).await,
+        Err(Failure::Unauthorized.into())
     );
     // The user logs in again, and the driver is not restarted.
     std::fs::write(&path, good).expect("written");
@@ -639,7 +654,7 @@ async fn kubeconfigs(plane: &ControlPlane) {
                 ..KubeOptions::default()
             };
             if let Ok(cluster) = KubeCluster::connect(&options, &format!("n{number}n")).await {
-                let _ = cluster.list(ListParams::default()).await;
+                let _ = cluster.list(ListParams::default(), Duration::MAX).await;
             }
         }
         dirs.push(dir);
@@ -809,7 +824,10 @@ async fn headers(plane: &ControlPlane) {
             .sum()
     };
     let before = listed_bytes().await;
-    let list = cluster.list(ListParams::default()).await.expect("a list");
+    let list = cluster
+        .list(ListParams::default(), Duration::MAX)
+        .await
+        .expect("a list");
     assert_eq!(list.pods.len(), PODS);
     // The server records the size after it has sent the response.
     wait_until("the list is counted", Duration::from_secs(30), async || {
@@ -831,7 +849,10 @@ async fn counts(plane: &ControlPlane) {
     create(&cluster, &pod("a")).await;
     create(&cluster, &pod("a")).await;
     create(&cluster, &pod("No_Name")).await;
-    cluster.list(ListParams::default()).await.expect("a list");
+    cluster
+        .list(ListParams::default(), Duration::MAX)
+        .await
+        .expect("a list");
     let name = "a".into();
     let (uid, revision) = (None, None);
     let request = Request::Delete {

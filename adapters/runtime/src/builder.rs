@@ -404,11 +404,11 @@ impl FleetBuilder {
     /// Starts the fleet's controller on this cluster.
     ///
     /// The config is [validated](Config::validate) like a fleet file. A value with which no fleet can
-    /// work is an [error](StartError::invalid_config). Any other invalid value causes a
+    /// work is an [error](StartError::Config). Any other invalid value causes a
     /// [warning](crate::Diagnostic::InvalidConfig).
     ///
     /// # Errors
-    /// Fails if a setting is invalid or [not supported](StartError::unsupported) by the cluster, the
+    /// Fails if a setting is invalid or [not supported](StartError::Unsupported) by the cluster, the
     /// flight record cannot be written, or there is no tokio runtime.
     pub fn start(mut self, cluster: Arc<dyn Cluster>) -> Result<Running, StartError> {
         let requests = self.desired.requests_mut();

@@ -44,7 +44,10 @@ pub async fn permissions_revoked(env: &mut TestEnv) {
         .inject_during_ramp(async {
             env.user(USER, json!([])).await;
             wait_until("the server enforces the revocation", TIMEOUT, async || {
-                cluster.list(ListParams::default()).await.is_err()
+                cluster
+                    .list(ListParams::default(), Duration::MAX)
+                    .await
+                    .is_err()
             })
             .await;
         })

@@ -11,7 +11,7 @@ use evenkeel::{
         plan::Finding,
     },
     kube::OwnerError,
-    port::{Cluster, LogError, LogParams},
+    port::{Inspect as _, LogError, LogParams},
 };
 use evenkeel_tests::{
     end_to_end::{Fleet, TestEnv, permissions},

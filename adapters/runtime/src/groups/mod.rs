@@ -306,7 +306,7 @@ impl Handle {
 }
 
 impl Internals<'_> {
-    /// Like [`set_group`](Self::set_group), but also releases or kills the executors in `removals`
+    /// Like [`set_group`](Handle::set_group), but also releases or kills the executors in `removals`
     /// in the same step.
     pub fn set_group_with_removals(
         &self,
