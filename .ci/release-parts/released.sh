@@ -7,7 +7,7 @@ rm -rf "$copy"
 git clone -q --shared . "$copy"
 
 .ci/run assets
-for commit in 93575a1c d55fe944 e61517d2; do
+for commit in 93575a1c d55fe944 e61517d2 9eb8ed3c; do
   git -C "$copy" checkout -q --force "$commit"
   (cd "$copy" && cargo build --locked --package evenkeel-cli)
   EVENKEEL_RELEASED_BIN=$copy/target/debug/evenkeel cargo test --locked -p evenkeel-tests --test operator -- --ignored upgrade
