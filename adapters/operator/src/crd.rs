@@ -231,6 +231,15 @@ pub(super) fn spec_schema() -> Value {
     schema
 }
 
+/// The durations that the API server accepts. Fleet files allow further forms.
+pub(super) const DURATION_PATTERN: &str = "^(never|0+|([0-9]+(ms|s|m|h))+)$";
+
+/// Returns whether a duration that a fleet file accepts also matches [`DURATION_PATTERN`].
+pub(super) fn is_plain_duration(text: &str) -> bool {
+    let mut units = text.split(|c: char| c.is_ascii_digit());
+    units.all(|unit| matches!(unit, "" | "ms" | "s" | "m" | "h" | "never"))
+}
+
 fn setting_schema(setting: &Setting) -> Value {
     let (meaning, takes) = (setting.key.meaning, setting.key.takes);
     let default = match setting.key.path {
@@ -248,10 +257,7 @@ fn setting_schema(setting: &Setting) -> Value {
         "a whole number, or `none`" => {
             json!({"x-kubernetes-int-or-string": true, "minimum": 0, "pattern": "^(none|[0-9]+)$", "description": description})
         }
-        _ => {
-            let pattern = "^(never|0+|([0-9]+(ms|s|m|h))+)$";
-            json!({"type": "string", "pattern": pattern, "description": description})
-        }
+        _ => json!({"type": "string", "pattern": DURATION_PATTERN, "description": description}),
     }
 }
 

@@ -1,6 +1,11 @@
 //! Checks a Fleet manifest without a cluster.
 
-use super::{budget::check_size, crd::spec_schema, settings::Spec, workload};
+use super::{
+    budget::check_size,
+    crd::{DURATION_PATTERN, is_plain_duration, spec_schema},
+    settings::Spec,
+    workload,
+};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -104,6 +109,10 @@ fn check_fields(value: &Value, schema: &Value, path: &str) -> Result<(), String>
     let (has_type, expected) = match schema["type"].as_str() {
         Some("integer") => (value.is_i64(), "a whole number, without quotes"),
         Some("boolean") => (value.is_boolean(), "true or false, without quotes"),
+        Some("string") if schema["pattern"] == DURATION_PATTERN => (
+            value.as_str().is_some_and(is_plain_duration),
+            "a duration in whole ms, s, m or h without spaces, such as 1h30m",
+        ),
         Some("string") => (value.is_string(), "a string"),
         Some("object") => (value.is_object(), "a map"),
         _ => (true, ""),
