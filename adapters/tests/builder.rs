@@ -58,13 +58,33 @@ async fn templates_and_wish_keep_earlier_groups_and_fallbacks() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn group_spec_adds_a_group_or_replaces_it_and_keeps_its_target() {
+async fn group_spec_adds_a_group_with_its_fallbacks() {
     let added = GroupSpec::new(unschedulable_template())
         .fallback(Span::seconds(1), template("fallback"))
         .target(1);
     let builder = Fleet::builder("demo")
-        .group("first", 2, template("old"))
-        .group_spec("second", added)
-        .group_spec("first", GroupSpec::new(template("new")));
-    assert_eq!(images_at_target(builder).await, ["fallback", "new", "new"]);
+        .group("first", 2, template("one"))
+        .group_spec("second", added);
+    assert_eq!(images_at_target(builder).await, ["fallback", "one", "one"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn two_groups_with_one_name_are_an_error() {
+    let first = || Fleet::builder("demo").group("a", 3, template("one"));
+    for builder in [
+        first().group("a", 1, template("two")),
+        first().group_spec("a", GroupSpec::new(template("two"))),
+    ] {
+        let error = builder.start(Arc::new(healthy_cluster()));
+        let error = error.expect_err("the name is used twice");
+        assert_eq!(error.to_string(), r#"there are two groups named "a""#);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn group_spec_keeps_the_fallbacks_that_it_does_not_name() {
+    let builder = Fleet::builder("demo")
+        .fallback("a", Span::seconds(1), template("fallback"))
+        .group_spec("a", GroupSpec::new(unschedulable_template()).target(1));
+    assert_eq!(images_at_target(builder).await, ["fallback"]);
 }

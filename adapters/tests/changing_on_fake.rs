@@ -322,3 +322,54 @@ async fn group_changes_apply_to_fallbacks() {
     settle().await;
     assert_eq!(ids(&handle).await, rolled);
 }
+
+#[tokio::test(start_paused = true)]
+async fn set_group_keeps_its_fallbacks_unless_it_names_them() {
+    let (cluster, builder) = fleet();
+    let running = builder.start(Arc::new(cluster.clone()));
+    let handle = running.expect("the fleet starts").handle;
+    let running_images = async |spec| {
+        handle.set_group("a", spec).expect("the fleet is running");
+        tokio::time::sleep(std::time::Duration::from_secs(900)).await;
+        cluster.world(|world| {
+            let pods = world.pods().filter(|pod| pod.status.phase == "Running");
+            Vec::from_iter(pods.filter_map(|pod| pod.spec.containers[0].image.clone()))
+        })
+    };
+    let with_fallback = unschedulable_group("two", "a").1.target(1);
+    assert_eq!(running_images(with_fallback).await, ["two"]);
+    let spec = |image| GroupSpec::new(unschedulable_group(image, "a").0);
+    assert_eq!(running_images(spec("three")).await, ["three"]);
+    let without = spec("four").without_fallbacks().target(2);
+    assert_eq!(running_images(without).await, ["three"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn changes_keep_the_idle_timeout_that_they_do_not_name() {
+    use crate::on_fake::{healthy_cluster, serve, template};
+    let changes: [fn(&evenkeel::Handle); 2] = [
+        |handle| {
+            let changed = handle.set_group("a", GroupSpec::new(template()));
+            changed.expect("the fleet is running");
+        },
+        |handle| {
+            let changed = handle.configure(evenkeel::Config::default());
+            changed.expect("the fleet is running");
+        },
+    ];
+    for change in changes {
+        let cluster = healthy_cluster();
+        let builder = Fleet::builder("demo").group("a", 1, template());
+        let builder = builder.scale_down_idle(Span::seconds(600));
+        let mut fleet = builder.start(Arc::new(cluster.clone())).expect("started");
+        serve(&mut fleet, 30).await;
+        change(&fleet.handle);
+        let executor = evenkeel::ExecutorId::new(1, 1);
+        fleet.handle.idle(executor, 0).expect("reported");
+        fleet.handle.scale("a", 0).expect("scaled");
+        for (seconds, pods) in [(590, 1), (60, 0)] {
+            serve(&mut fleet, seconds).await;
+            assert_eq!(cluster.world(|world| world.pods().count()), pods);
+        }
+    }
+}

@@ -202,9 +202,13 @@ fn invalid_claim_path_is_rejected_at_start() {
         Err(StartError::Group(GroupError::ClaimPath(group, error))) if *group == *"a" => error,
         other => panic!("{other:?}"),
     };
-    let builder = || fleet(1).group_config("a", with_claims());
+    let builder = || Fleet::builder("demo").group_config("a", with_claims());
     assert_eq!(
-        refused(builder().claim_path("a", "data")),
+        refused(
+            fleet(1)
+                .group_config("a", with_claims())
+                .claim_path("a", "data")
+        ),
         ClaimPathError::NotAbsolute("data".into())
     );
     let mounts = json!({"volumeMounts": [{"name": "v", "mountPath": "/data"}]});

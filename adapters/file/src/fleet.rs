@@ -183,7 +183,8 @@ impl FleetFile {
         let file = self.groups.get(group)?;
         let mut spec = GroupSpec::new(file.template.clone())
             .maximum(file.desired().maximum)
-            .config(self.config.group(group).clone());
+            .config(self.config.group(group).clone())
+            .without_fallbacks();
         let fallbacks = &self.config.group(group).fallbacks;
         for (fallback, template) in fallbacks.iter().zip(&file.fallbacks) {
             spec = spec.fallback(fallback.after, template.clone());

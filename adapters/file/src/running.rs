@@ -91,10 +91,11 @@ mod tests {
     fn group_accepts_fleet_file_keys() {
         let text = r#"{"image": "worker:1", "target": 2, "scale_down": "idle", "claims": {"size": "1Gi", "mount_path": "/spill"}}"#;
         let spec = read(text, false).expect("a group");
-        assert_eq!((spec.target, spec.maximum), (Some(2), None));
+        assert_eq!((spec.target, spec.maximum), (Some(2), Some(None)));
         assert_eq!(spec.claim_path.as_deref(), Some("/spill"));
-        assert!(matches!(spec.config.shrink, Shrink::Idle { .. }));
-        assert_eq!(spec.config.claims.expect("claims are set").bytes, 1 << 30);
+        let config = spec.config.expect("the spec names the whole config");
+        assert!(matches!(config.shrink, Shrink::Idle { .. }));
+        assert_eq!(config.claims.expect("claims are set").bytes, 1 << 30);
         let process = read(r#"{"command": ["worker"]}"#, true).expect("a group");
         assert_eq!(process.target, None);
     }

@@ -71,6 +71,7 @@ impl Fleet {
             groups: BTreeMap::new(),
             fallbacks: BTreeMap::new(),
             groups_without_target: BTreeSet::new(),
+            duplicate_group: None,
             idle_timeout: None,
             on_drop: None,
             lease: true,
@@ -94,6 +95,8 @@ pub struct FleetBuilder {
     groups: BTreeMap<Group, GroupConfig>,
     fallbacks: BTreeMap<Group, Vec<Fallback>>,
     groups_without_target: BTreeSet<Group>,
+    /// The first name that was given to two groups.
+    duplicate_group: Option<Group>,
     idle_timeout: Option<Span>,
     on_drop: Option<Shutdown>,
     lease: bool,
@@ -160,21 +163,15 @@ impl FleetBuilder {
     /// Adds a group with a target and a template. The template is a
     /// [`PodTemplate`](evenkeel_port::template::PodTemplate), or a function that builds one from an
     /// executor id. The function must always return the same template for the same id.
+    ///
+    /// If two groups have the same name, [`start`](Self::start) fails.
     pub fn group(
-        mut self,
+        self,
         group: impl Into<Group>,
         target: u64,
         template: impl Into<Template>,
     ) -> Self {
-        let group = group.into();
-        let templates = &mut self.desired.requests_mut().templates;
-        let desired_group = DesiredGroup {
-            target,
-            maximum: None,
-            template: templates.insert(group.clone(), template),
-        };
-        self.desired.groups.insert(group, desired_group);
-        self
+        self.group_spec(group, GroupSpec::new(template).target(target))
     }
 
     /// Lets a lower target remove executors that have been [idle](Handle::idle) for `timeout`, a
@@ -206,25 +203,28 @@ impl FleetBuilder {
         self
     }
 
-    /// Adds a group from the same spec that [`Handle::set_group`] takes, or replaces the group.
+    /// Adds a group from the same spec that [`Handle::set_group`] takes.
     pub fn group_spec(mut self, group: impl Into<Group>, spec: GroupSpec) -> Self {
         let group = group.into();
-        let earlier_target = self.desired.groups.get(&group).map(|group| group.target);
         let templates = &mut self.desired.requests_mut().templates;
         let desired_group = DesiredGroup {
-            target: spec.target.or(earlier_target).unwrap_or(0),
-            maximum: spec.maximum,
+            target: spec.target.unwrap_or(0),
+            maximum: spec.maximum.flatten(),
             template: templates.insert(group.clone(), spec.template),
         };
-        self.desired.groups.insert(group.clone(), desired_group);
-        self.fallbacks.insert(group.clone(), Vec::new());
-        for (after, template) in spec.fallbacks {
-            self = self.fallback(group.clone(), after, template);
+        self = self.desired_groups([(group.clone(), desired_group)].into());
+        if let Some(fallbacks) = spec.fallbacks {
+            self.fallbacks.insert(group.clone(), Vec::new());
+            for (after, template) in fallbacks {
+                self = self.fallback(group.clone(), after, template);
+            }
         }
         if let Some(path) = spec.claim_path {
             self = self.claim_path(group.clone(), path);
         }
-        self.group_config(group, spec.config)
+        self.groups
+            .extend(spec.config.map(|config| (group, config)));
+        self
     }
 
     /// Adds a fallback template to a group. New executors use it once an executor of the previous
@@ -277,10 +277,12 @@ impl FleetBuilder {
         self
     }
 
-    /// Adds many groups at once, each with its target and the hash of its template. A group that
-    /// was added earlier is replaced if it has the same name, and kept otherwise.
+    /// Adds many groups at once, each with its target and the hash of its template.
     pub fn desired_groups(mut self, groups: BTreeMap<Group, DesiredGroup>) -> Self {
-        self.desired.groups.extend(groups);
+        for (group, desired_group) in groups {
+            let earlier = self.desired.groups.insert(group.clone(), desired_group);
+            self.duplicate_group = self.duplicate_group.or(earlier.map(|_| group));
+        }
         self
     }
 
@@ -603,6 +605,9 @@ impl FleetBuilder {
         let requests = &self.desired.requests;
         if !is_dns_label(&requests.fleet, 40) {
             return Err(StartError::Name(requests.fleet.to_string()));
+        }
+        if let Some(group) = &self.duplicate_group {
+            return Err(GroupError::Duplicate(group.clone()).into());
         }
         if let Some(error) = requests
             .config

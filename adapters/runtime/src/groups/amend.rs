@@ -10,10 +10,11 @@ use crate::{
 use evenkeel_core::{
     Config, Group, Span,
     config::GroupConfig,
+    defaults,
     input::{DesiredChange, DesiredGroup},
 };
 use evenkeel_port::{
-    template::{Template, merge::merge},
+    template::{CLAIM_PATH, Template, merge::merge},
     util::lock,
 };
 
@@ -59,6 +60,7 @@ impl Handle {
         let current = &mut desired.requests_mut().config;
         let mut config = config.for_running(current);
         config.groups.clone_from(&current.groups);
+        config.other_groups.clone_from(&current.other_groups);
         current.clone_from(&config);
         for (group, group_config) in &mut config.groups {
             *group_config = desired.rolls.apply_to_config(group, group_config.clone());
@@ -86,16 +88,21 @@ fn merge_spec(
     let current = requests.templates.get(desired_group.template);
     let primary = merge_template(&before.template, after.template.clone(), current);
     GroupSpec {
-        fallbacks: merge_fallbacks(desired, group, before, &after, &primary),
+        fallbacks: Some(merge_fallbacks(desired, group, before, &after, &primary)),
         template: primary,
         target: after.target.filter(|_| before.target != after.target),
-        maximum: changed_or_current(&before.maximum, after.maximum, desired_group.maximum),
-        config: merge_config(&before.config, after.config, requests.config.group(group)),
-        claim_path: changed_or_current(
-            &before.claim_path,
-            after.claim_path,
-            requests.claim_paths.get(group).cloned(),
-        ),
+        maximum: Some(changed_or_current(
+            &before.maximum.flatten(),
+            after.maximum.flatten(),
+            desired_group.maximum,
+        )),
+        config: Some(merge_config(
+            &before.config.clone().unwrap_or_else(defaults::group),
+            after.config.unwrap_or_else(defaults::group),
+            requests.config.group(group),
+        )),
+        claim_path: (before.claim_path != after.claim_path)
+            .then(|| after.claim_path.unwrap_or_else(|| CLAIM_PATH.to_owned())),
     }
 }
 
@@ -142,7 +149,7 @@ fn merge_fallbacks(
 ) -> Vec<(Span, Template)> {
     let current = desired.fallbacks(group);
     let fingerprint = |spec: &GroupSpec| -> Vec<(Span, u64)> {
-        let all = spec.fallbacks.iter();
+        let all = spec.fallbacks.iter().flatten();
         all.map(|(after, template)| (*after, template.hash()))
             .collect()
     };
@@ -151,7 +158,8 @@ fn merge_fallbacks(
     }
     let merge_one = |(index, (span, new)): (usize, &(Span, Template))| {
         let new = new.clone();
-        match before.fallbacks.get(index).zip(current.get(index)) {
+        let old = before.fallbacks.as_ref().and_then(|all| all.get(index));
+        match old.zip(current.get(index)) {
             Some(((old_span, old), (current_span, current))) => (
                 changed_or_current(old_span, *span, *current_span),
                 merge_template(old, new, Some(current)),
@@ -159,5 +167,6 @@ fn merge_fallbacks(
             None => (*span, merge_template(&after.template, new, Some(primary))),
         }
     };
-    after.fallbacks.iter().enumerate().map(merge_one).collect()
+    let fallbacks = after.fallbacks.iter().flatten();
+    fallbacks.enumerate().map(merge_one).collect()
 }

@@ -2,7 +2,7 @@
 //! controller receives each change later, on another thread, so a template is stored here before
 //! any change that refers to it is sent.
 
-use super::{request::RequestMaker, rolls::Rolls, targets::TargetOrigins};
+use super::{amend::merge_template, request::RequestMaker, rolls::Rolls, targets::TargetOrigins};
 use evenkeel_core::{
     ExecutorId, Group, Span,
     config::{Fallback, GroupConfig},
@@ -49,6 +49,9 @@ pub enum GroupError {
          -, _ and ., with a letter or digit at both ends)"
     )]
     Name(String),
+    /// The builder has two groups with this name.
+    #[error("there are two groups named {0:?}")]
+    Duplicate(Group),
     /// The group's pods cannot mount their claims at the configured path.
     #[error("group {0}: claims.path: {1}")]
     ClaimPath(Group, #[source] ClaimPathError),
@@ -164,6 +167,18 @@ impl DesiredState {
             Some((fallback.after, template.clone()))
         });
         known.collect()
+    }
+
+    /// Returns the group's fallbacks for a new primary template, so that each differs from `template`
+    /// in the same way as it differed from the previous one.
+    pub fn rebased_fallbacks(&self, group: &Group, template: &Template) -> Vec<(Span, Template)> {
+        let mut fallbacks = self.fallbacks(group);
+        if let Some(primary) = self.template(group) {
+            for (_, fallback) in &mut fallbacks {
+                *fallback = merge_template(primary, fallback.clone(), Some(template));
+            }
+        }
+        fallbacks
     }
 }
 

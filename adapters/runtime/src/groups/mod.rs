@@ -22,7 +22,8 @@ use evenkeel_port::{
     util::{lock, wall_clock},
 };
 
-/// The template, target and config of a group, for [`Handle::set_group`].
+/// The template of a group and the settings to change with it, for [`Handle::set_group`]. The group
+/// keeps every setting that the spec does not name.
 #[derive(Clone, Debug)]
 pub struct GroupSpec {
     #[doc(hidden)]
@@ -30,26 +31,25 @@ pub struct GroupSpec {
     #[doc(hidden)]
     pub target: Option<u64>,
     #[doc(hidden)]
-    pub maximum: Option<u64>,
+    pub maximum: Option<Option<u64>>,
     #[doc(hidden)]
-    pub config: GroupConfig,
+    pub config: Option<GroupConfig>,
     #[doc(hidden)]
     pub claim_path: Option<String>,
     #[doc(hidden)]
-    pub fallbacks: Vec<(Span, Template)>,
+    pub fallbacks: Option<Vec<(Span, Template)>>,
 }
 
 impl GroupSpec {
-    /// Creates a spec for a group whose executors use `template`, with the [default
-    /// config](evenkeel_core::defaults::group).
+    /// Creates a spec for a group whose executors use `template`.
     pub fn new(template: impl Into<Template>) -> Self {
         Self {
             template: template.into(),
             target: None,
             maximum: None,
-            config: evenkeel_core::defaults::group(),
+            config: None,
             claim_path: None,
-            fallbacks: Vec::new(),
+            fallbacks: None,
         }
     }
 
@@ -64,23 +64,33 @@ impl GroupSpec {
     /// Sets the highest target you expect. It determines the default `max_failures`.
     #[must_use]
     pub fn maximum(mut self, maximum: Option<u64>) -> Self {
-        self.maximum = maximum;
+        self.maximum = Some(maximum);
         self
     }
 
-    /// Sets the group's config. Start from [`defaults::group`](evenkeel_core::defaults::group).
+    /// Replaces the group's whole config, except for its fallbacks. Start from
+    /// [`defaults::group`](evenkeel_core::defaults::group).
     #[must_use]
     pub fn config(mut self, config: GroupConfig) -> Self {
-        self.config = config;
+        self.config = Some(config);
         self
     }
 
     /// Adds a fallback template. New executors use it once an executor of the previous template has
     /// been unscheduled for `after`, or when executors are repeatedly preempted. Fallbacks are
-    /// tried in the order they were added.
+    /// tried in the order they were added, and replace those that the group has.
     #[must_use]
     pub fn fallback(mut self, after: impl Into<Span>, template: impl Into<Template>) -> Self {
-        self.fallbacks.push((after.into(), template.into()));
+        let fallbacks = self.fallbacks.get_or_insert_default();
+        fallbacks.push((after.into(), template.into()));
+        self
+    }
+
+    /// Removes the group's fallbacks. By default, it keeps them, and each differs from a new template
+    /// as it differed from the previous one.
+    #[must_use]
+    pub fn without_fallbacks(mut self) -> Self {
+        self.fallbacks = Some(Vec::new());
         self
     }
 
@@ -107,30 +117,7 @@ impl Handle {
         target: u64,
         template: impl Into<Template>,
     ) -> Result<(), AddError> {
-        let (group, template) = (group.into(), template.into());
-        let mut desired = lock(&self.desired);
-        desired.requests.validate(&group, &template)?;
-        if !desired.groups.contains_key(&group) {
-            // The controller may still have the config of a removed group with this name, which the
-            // shell has dropped. Overwrite it.
-            let requests = &desired.requests;
-            let group_config = requests.config.group(&group).clone();
-            let path = requests.claim_paths.get(&group).cloned();
-            self.set_group_config(&mut desired, &group, group_config, path)?;
-        }
-        let desired_group = DesiredGroup {
-            target,
-            maximum: desired
-                .groups
-                .get(&group)
-                .and_then(|desired_group| desired_group.maximum),
-            template: template.hash(),
-        };
-        self.derive_fallbacks(&mut desired, &group, &template)?;
-        desired
-            .origins
-            .record_set(&group, wall_clock(&*self.cluster));
-        Ok(self.submit_group(&mut desired, group, template, desired_group)?)
+        self.set_group(group, GroupSpec::new(template).target(target))
     }
 
     /// Removes a group. Its executors are drained, then deleted.
@@ -191,7 +178,13 @@ impl Handle {
 
     /// Resubmits a group's templates after a rollout has changed their hashes.
     fn resubmit_group(&self, desired: &mut DesiredState, group: Group) -> Result<(), Closed> {
-        self.map_fallbacks(desired, &group, Template::clone)?;
+        let fallbacks = desired.fallbacks(&group);
+        if !fallbacks.is_empty() {
+            let mut config = desired.requests.config.group(&group).clone();
+            config.fallbacks = desired.add_fallbacks(&group, fallbacks);
+            let path = desired.requests.claim_paths.get(&group).cloned();
+            self.set_group_config(desired, &group, config, path)?;
+        }
         let desired_group = desired.groups.get(&group).cloned();
         match desired_group.zip(desired.template(&group).cloned()) {
             Some((desired_group, template)) => {
@@ -214,8 +207,8 @@ impl Handle {
         self.change(desired, change)
     }
 
-    /// Adds a group or updates an existing one. If the template changes, the group's executors are
-    /// replaced in a rollout. Changes to `claims` and `resize` apply to new executors. An
+    /// Adds a group, or changes the settings that `spec` names. If the template changes, the group's
+    /// executors are replaced in a rollout. Changes to `claims` and `resize` apply to new executors. An
     /// invalid value in the config causes a [warning](crate::Diagnostic::InvalidConfig).
     ///
     /// # Errors
@@ -228,67 +221,30 @@ impl Handle {
         &self,
         desired: &mut DesiredState,
         group: Group,
-        mut spec: GroupSpec,
+        spec: GroupSpec,
         mut change: DesiredChange,
     ) -> Result<(), AddError> {
-        let path = spec.claim_path.as_deref();
-        DesiredState::validate(&group, &spec.template, &spec.config, path)?;
-        for (_, template) in &spec.fallbacks {
-            DesiredState::validate(&group, template, &spec.config, path)?;
+        let requests = &desired.requests;
+        let mut config = (spec.config).unwrap_or_else(|| requests.config.group(&group).clone());
+        let path = (spec.claim_path).or_else(|| requests.claim_paths.get(&group).cloned());
+        let fallbacks =
+            (spec.fallbacks).unwrap_or_else(|| desired.rebased_fallbacks(&group, &spec.template));
+        DesiredState::validate(&group, &spec.template, &config, path.as_deref())?;
+        for (_, template) in &fallbacks {
+            DesiredState::validate(&group, template, &config, path.as_deref())?;
         }
-        let fallbacks = std::mem::take(&mut spec.fallbacks);
-        spec.config.fallbacks = desired.add_fallbacks(&group, fallbacks);
-        let current_target = desired
-            .groups
-            .get(&group)
-            .map(|desired_group| desired_group.target);
-        let target = spec.target.or(current_target).unwrap_or(0);
-        self.set_group_config(desired, &group, spec.config, spec.claim_path)?;
+        config.fallbacks = desired.add_fallbacks(&group, fallbacks);
+        let current = desired.groups.get(&group);
+        let target = spec.target.or(current.map(|it| it.target)).unwrap_or(0);
+        let maximum = spec.maximum.unwrap_or(current.and_then(|it| it.maximum));
+        self.set_group_config(desired, &group, config, path)?;
         let desired_group = DesiredGroup {
             target,
-            maximum: spec.maximum,
+            maximum,
             template: desired.add_template(&group, spec.template),
         };
         change.groups.insert(group, desired_group);
         Ok(self.change(desired, change)?)
-    }
-
-    /// Rebases the group's fallbacks onto a new primary template (NEXT), so that each differs from
-    /// `template` in the same way as it differed from the previous one.
-    pub(super) fn derive_fallbacks(
-        &self,
-        desired: &mut DesiredState,
-        group: &Group,
-        template: &Template,
-    ) -> Result<(), Closed> {
-        let primary = desired.template(group).cloned();
-        if let Some(primary) = primary.filter(|primary| primary.hash() != template.hash()) {
-            let derived = |fallback: &Template| {
-                amend::merge_template(&primary, fallback.clone(), Some(template))
-            };
-            self.map_fallbacks(desired, group, derived)?;
-        }
-        Ok(())
-    }
-
-    /// Replaces each of the group's fallback templates with the result of `change`.
-    pub(super) fn map_fallbacks(
-        &self,
-        desired: &mut DesiredState,
-        group: &Group,
-        change: impl Fn(&Template) -> Template,
-    ) -> Result<(), Closed> {
-        let mut fallbacks = desired.fallbacks(group);
-        if fallbacks.is_empty() {
-            return Ok(());
-        }
-        for (_, template) in &mut fallbacks {
-            *template = change(template);
-        }
-        let mut config = desired.requests.config.group(group).clone();
-        config.fallbacks = desired.add_fallbacks(group, fallbacks);
-        let path = desired.requests.claim_paths.get(group).cloned();
-        self.set_group_config(desired, group, config, path)
     }
 
     pub(super) fn set_group_config(
