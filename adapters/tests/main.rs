@@ -34,6 +34,7 @@ mod restricted_on_fake;
 mod rollouts_on_fake;
 mod shutdown_on_fake;
 mod skip;
+mod stalls_on_fake;
 mod targets_on_fake;
 mod upgrade;
 mod valid;

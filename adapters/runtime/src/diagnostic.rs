@@ -111,14 +111,15 @@ pub enum Diagnostic {
         /// The time until the next attempt.
         retry_in: Span,
     },
-    /// A group has been below its target for a while, for a reason that the cluster gave.
+    /// A group has been below its target for a while. Each reason is reported once: after 10 seconds
+    /// if the cluster describes it, and otherwise after a minute without progress.
     #[non_exhaustive]
     ExecutorsPending {
         /// The affected group.
         group: Group,
         /// The category under which the status lists the missing executors.
         unmet: Unmet,
-        /// The cluster's message, and the number of executors that it affects.
+        /// The cluster's message or Evenkeel's explanation, and the number of executors that it affects.
         reason: ReasonSummary,
     },
     /// The driver may not list Events, so it cannot explain why some executors are stuck.

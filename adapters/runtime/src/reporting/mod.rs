@@ -7,4 +7,5 @@ mod grants;
 pub(crate) mod meter;
 pub(crate) mod pending_reasons;
 pub(crate) mod pool_waits;
+mod stalls;
 pub(crate) mod tracker;

@@ -5,7 +5,7 @@
 //! messages of rejected creates, the reasons of executors that failed before starting, and reasons
 //! from the Events of stuck pods whose status explains nothing.
 
-use super::{blocked::BlockTracker, pool_waits::PoolWaits};
+use super::{blocked::BlockTracker, pool_waits::PoolWaits, stalls::Stalls};
 use crate::{
     Event,
     diagnostic::{Diagnostic, GANG_RELEASED},
@@ -428,12 +428,15 @@ pub(crate) async fn monitor_pending(
         let latest = status.borrow().clone();
         let executors: u64 = latest.groups.values().map(|group| group.counting).sum();
         let executors = u32::try_from(executors).unwrap_or(u32::MAX);
-        sleep(POLL_INTERVAL.max(POLL_INTERVAL_PER_EXECUTOR * executors)).await;
+        let interval = POLL_INTERVAL.max(POLL_INTERVAL_PER_EXECUTOR * executors);
+        sleep(interval).await;
         let Ok(snapshot) = query(&inputs, Message::Snapshot).await else {
             return;
         };
         let status = status.borrow().clone();
-        let diagnostics = monitor.new_diagnostics(pending_reasons.reasons(&status, &snapshot));
+        let reasons = pending_reasons.reasons(&status, &snapshot);
+        let mut diagnostics = monitor.stalls.update(&status, &reasons, interval);
+        diagnostics.extend(monitor.new_diagnostics(&status, reasons));
         let emit = |diagnostic: Diagnostic| {
             tracing::warn!(target: "evenkeel::runtime::reporting::pending_reasons", "{diagnostic}");
             let _ = events.send(Event::Trouble(diagnostic.into()));
@@ -455,12 +458,16 @@ struct Monitor {
     silent: BTreeMap<ExecutorId, (Instant, Option<Instant>)>,
     /// When a read of Events was last forbidden.
     forbidden_at: Option<Instant>,
+    stalls: Stalls,
 }
 
 impl Monitor {
     /// Returns diagnostics for reasons that have persisted long enough and have not been reported
-    /// since the fleet last converged.
-    fn new_diagnostics(&mut self, reasons: Reasons) -> Vec<Diagnostic> {
+    /// since their group last converged.
+    fn new_diagnostics(&mut self, status: &Status, reasons: Reasons) -> Vec<Diagnostic> {
+        let is_off_target = |group: &GroupStatus| !group.unmet.is_empty();
+        self.known
+            .retain(|(group, ..), _| status.groups.get(group).is_some_and(is_off_target));
         let now = Instant::now();
         let (mut diagnostics, mut present) = (Vec::new(), BTreeSet::new());
         for (group, group_reasons) in reasons {
