@@ -1,8 +1,8 @@
 //! Evenkeel keeps a fleet of executor pods at the state that its engine requests.
 //!
-//! An engine starts a [`Fleet`] on a cluster, sets the desired number of executors through its
-//! [`Handle`], and receives their lifecycle events from [`Running::events`]. The page of [`Handle`] has
-//! a complete example, and the [`runtime`] module shows how to handle each event.
+//! An engine starts a [`Fleet`] on a cluster, and runs its tasks through [`Workers`], whose page has a
+//! complete example. An engine with its own scheduler instead reports on the executors through the
+//! fleet's [`Handle`], and handles their [events](runtime) itself.
 //!
 //! An ordinary engine imports everything from this root. Any other item has one path, in the module
 //! of its topic. Methods accept times as a
@@ -103,9 +103,63 @@ pub use evenkeel_core::{
     output::{Cause, Notice, Why},
 };
 pub use evenkeel_runtime::{
-    AddError, Closed, Diagnostic, Disruption, Event, Events, Fleet, FleetBuilder, GroupSpec,
-    NotReached, RunError, Running, ScaleError, StartError, WaitError, Warning,
+    AddError, Attempt, Closed, Diagnostic, Disruption, Event, Events, Fleet, FleetBuilder,
+    GroupSpec, NotReached, RunError, Running, ScaleError, StartError, TaskError, TaskErrorKind,
+    WaitError, Warning,
 };
+
+/// Runs tasks on a fleet's executors, through connections of any type `C`.
+///
+/// The engine [adds](Self::add) each executor's connection, and [runs](Self::run) a task by borrowing
+/// one. `Workers` reports the executors as registered, busy, idle, drained or failed, and runs a task
+/// elsewhere if its connection fails or its executor is lost. **A task may run more than once.**
+///
+/// # Example
+/// These executors are tasks in the same process, and a connection is a channel.
+///
+/// ```
+/// use evenkeel::{FakeCluster, Fleet, PodTemplate, Shutdown, Workers, fake::World};
+/// use std::{error::Error, sync::Arc};
+/// use tokio::sync::{mpsc, oneshot};
+///
+/// type Connection = mpsc::Sender<(u64, oneshot::Sender<u64>)>;
+///
+/// async fn square(executor: &Connection, number: u64) -> Result<u64, Box<dyn Error + Send + Sync>> {
+///     let (reply, response) = oneshot::channel();
+///     executor.send((number, reply)).await?;
+///     Ok(response.await?)
+/// }
+///
+/// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+/// # async fn main() -> Result<(), Box<dyn Error>> {
+/// let cluster = FakeCluster::new(World::new(Default::default()), "demo");
+/// let mut fleet = Fleet::builder("demo")
+///     .group("workers", 3, PodTemplate::from_image("worker:1")?)
+///     .start(Arc::new(cluster.clone()))?;
+/// let workers = Workers::<Connection>::new(&mut fleet);
+///
+/// let registry = workers.clone();
+/// tokio::spawn(cluster.play(move |id| {
+///     let (connection, mut tasks) = mpsc::channel(1);
+///     registry.add(id, connection);
+///     async move {
+///         while let Some((number, reply)) = tasks.recv().await {
+///             let _ = reply.send(number * number);
+///         }
+///         0
+///     }
+/// }));
+///
+/// let result = workers.run(async |executor| square(executor, 7).await).await?;
+/// assert_eq!(result, 49);
+/// fleet.handle.shutdown(Shutdown::Delete)?;
+/// fleet.finished().await?;
+/// # Ok(())
+/// # }
+/// ```
+///
+/// # Clones
+pub use evenkeel_runtime::Workers;
 
 /// Controls a running fleet: changes targets, reports on executors, and reads the status.
 ///

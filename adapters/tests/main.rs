@@ -32,6 +32,7 @@ mod pool_pods_on_fake;
 mod ready;
 mod restricted_on_fake;
 mod rollouts_on_fake;
+mod running_tasks;
 mod shutdown_on_fake;
 mod skip;
 mod stalls_on_fake;

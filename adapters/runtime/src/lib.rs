@@ -26,6 +26,7 @@ pub mod status_lines;
 mod task;
 #[cfg(feature = "tokens")]
 pub mod token;
+mod workers;
 
 pub use builder::{Fleet, FleetBuilder, StartError};
 pub use diagnostic::{Budget, Diagnostic, Operation, Warning};
@@ -40,6 +41,7 @@ pub use record::{
     flight::{ReplayError, Replayed, Sink, is_record, replay},
 };
 pub use reporting::pending_reasons::ReasonSummary;
+pub use workers::{Attempt, TaskError, TaskErrorKind, Workers};
 
 // The other crates of Evenkeel use these. The crate `evenkeel` does not export them.
 pub use self::{

@@ -1,8 +1,7 @@
-//! Tracks the work: the file parts that remain to be counted, and the counts so far.
+//! The work: the parts of the files, and the counts so far.
 
-use evenkeel::Load;
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::BTreeMap,
     fs::File,
     io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write},
     path::PathBuf,
@@ -24,18 +23,39 @@ pub(crate) struct Part {
     offset: u64,
 }
 
+/// The number of occurrences of each word.
 #[derive(Debug, Default)]
-pub(crate) struct Work {
-    /// Parts that are not assigned to a worker.
-    pub todo: VecDeque<Part>,
-    /// Number of parts not yet counted, including assigned ones.
-    pub remaining: usize,
-    counts: BTreeMap<Vec<u8>, u64>,
+pub(crate) struct Counts(BTreeMap<Vec<u8>, u64>);
+
+impl Counts {
+    /// Merges a worker's counts for one finished part.
+    pub fn add(&mut self, counts: &[u8]) {
+        for line in counts.split(|byte| *byte == b'\n') {
+            let mut halves = line.splitn(2, |byte| *byte == b' ');
+            let count = halves
+                .next()
+                .and_then(|count| std::str::from_utf8(count).ok());
+            if let (Some(Ok(count)), Some(word)) = (count.map(str::parse::<u64>), halves.next()) {
+                *self.0.entry(word.to_vec()).or_default() += count;
+            }
+        }
+    }
+
+    /// Writes all counts as `uniq -c` does.
+    pub fn write(&self, mut to: impl Write) -> io::Result<()> {
+        for (word, count) in &self.0 {
+            write!(to, "{count:7} ")?;
+            to.write_all(word)?;
+            to.write_all(b"\n")?;
+        }
+        to.flush()
+    }
 }
 
-impl Work {
-    pub fn from_files(files: &[PathBuf]) -> io::Result<Self> {
-        let mut work = Self::default();
+impl Part {
+    /// Splits the files into parts.
+    pub fn split(files: &[PathBuf]) -> io::Result<Vec<Self>> {
+        let mut parts = Vec::new();
         for path in files {
             let path_error =
                 |reason: String| io::Error::other(format!("{}: {reason}", path.display()));
@@ -46,51 +66,14 @@ impl Work {
                 return Err(path_error("not a regular file".to_owned()));
             }
             let file = Arc::new(path.clone());
-            let parts = (0..metadata.len().div_ceil(PART_SIZE)).map(|nth| Part {
+            parts.extend((0..metadata.len().div_ceil(PART_SIZE)).map(|nth| Self {
                 file: file.clone(),
                 offset: nth * PART_SIZE,
-            });
-            work.todo.extend(parts);
+            }));
         }
-        work.remaining = work.todo.len();
-        Ok(work)
+        Ok(parts)
     }
 
-    /// Returns the current load for the autoscaler.
-    pub fn load(&self) -> Load {
-        Load {
-            running: (self.remaining - self.todo.len()) as u64,
-            waiting: self.todo.len() as u64,
-            ..Load::default()
-        }
-    }
-
-    /// Merges a worker's counts for one finished part.
-    pub fn complete_part(&mut self, counts: &[u8]) {
-        self.remaining -= 1;
-        for line in counts.split(|byte| *byte == b'\n') {
-            let mut halves = line.splitn(2, |byte| *byte == b' ');
-            let count = halves
-                .next()
-                .and_then(|count| std::str::from_utf8(count).ok());
-            if let (Some(Ok(count)), Some(word)) = (count.map(str::parse::<u64>), halves.next()) {
-                *self.counts.entry(word.to_vec()).or_default() += count;
-            }
-        }
-    }
-
-    /// Writes all counts as `uniq -c` does.
-    pub fn write(&self, mut to: impl Write) -> io::Result<()> {
-        for (word, count) in &self.counts {
-            write!(to, "{count:7} ")?;
-            to.write_all(word)?;
-            to.write_all(b"\n")?;
-        }
-        to.flush()
-    }
-}
-
-impl Part {
     /// Reads the part's text. A word that begins before the part belongs to the previous one, and a
     /// word that begins within it is read to its end.
     pub fn read(&self) -> io::Result<Vec<u8>> {

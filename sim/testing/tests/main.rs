@@ -11,4 +11,5 @@ mod processes;
 mod readme;
 mod reports;
 mod runtime;
+mod workers;
 mod wrapper;

@@ -1,14 +1,71 @@
 //! Sums the squares of 1 to 30 on a fleet of executors.
 
-use evenkeel::{Cluster, Event, ExecutorId, Fleet, Notice, PodTemplate, Shutdown};
+use evenkeel::{Cluster, Event, ExecutorId, Fleet, PodTemplate, Shutdown, Workers};
+use futures::{StreamExt, future::try_join_all};
 use std::{error::Error, io, sync::Arc, time::Duration};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::task::JoinSet;
 
 #[cfg(test)]
 use evenkeel_testing::turmoil::net::{TcpListener, TcpStream};
 #[cfg(not(test))]
 use tokio::net::{TcpListener, TcpStream};
+
+type Result<T> = std::result::Result<T, Box<dyn Error>>;
+
+/// Returns the sum. Executors reach the driver at `host`.
+pub async fn driver(cluster: Arc<dyn Cluster>, pod: PodTemplate, host: &str) -> Result<u64> {
+    // 1. Start a fleet of three executors.
+    let listener = TcpListener::bind((if cfg!(test) { "0.0.0.0" } else { host }, 0)).await?;
+    let mut fleet = Fleet::builder(cluster.fleet())
+        .group("workers", 3, pod)
+        .url(format!("{host}:{}", listener.local_addr()?.port()))
+        .start(cluster)?;
+    let workers = Workers::new(&mut fleet);
+    let (handle, events, ended) = fleet.split();
+    tokio::spawn(events.for_each(log));
+
+    // 2. Add the connection of each executor.
+    tokio::spawn(accept(listener, workers.clone()));
+
+    // 3. Run the tasks.
+    let tasks = (1..=30).map(|n| workers.run(async move |stream| square(stream, n).await));
+    let squares = try_join_all(tasks).await;
+
+    // 4. Delete the executors, and wait until they are gone.
+    handle.shutdown(Shutdown::Delete)?;
+    ended.await?;
+    Ok(squares?.into_iter().sum())
+}
+
+async fn accept(listener: TcpListener, workers: Workers<TcpStream>) {
+    while let Ok((mut stream, _)) = listener.accept().await {
+        let workers = workers.clone();
+        tokio::spawn(async move {
+            if let Some(id) = read_id(&mut stream).await {
+                workers.add(id, stream);
+            }
+        });
+    }
+}
+
+async fn log(event: Event) {
+    if !cfg!(test) {
+        println!("{event}");
+    }
+}
+
+async fn read_id(executor: &mut TcpStream) -> Option<ExecutorId> {
+    let mut id = [0; 32];
+    executor.read_exact(&mut id).await.ok()?;
+    str::from_utf8(&id).ok()?.trim().parse().ok()
+}
+
+async fn square(executor: &mut TcpStream, number: u64) -> io::Result<u64> {
+    executor.write_u64(number).await?;
+    let mut square = [0; 8];
+    let _ = executor.read(&mut square).await?;
+    Ok(u64::from_be_bytes(square))
+}
 
 /// Squares numbers until the driver closes the connection.
 pub async fn executor(id: &str, driver: &str) -> io::Result<()> {
@@ -20,81 +77,4 @@ pub async fn executor(id: &str, driver: &str) -> io::Result<()> {
         driver.write_u64(number * number).await?;
     }
     Ok(())
-}
-
-async fn read_id(executor: &mut TcpStream) -> Option<ExecutorId> {
-    let mut id = [0; 32];
-    executor.read_exact(&mut id).await.ok()?;
-    str::from_utf8(&id).ok()?.trim().parse().ok()
-}
-
-async fn run_task(executor: &mut TcpStream, number: u64) -> io::Result<u64> {
-    executor.write_u64(number).await?;
-    executor.read_u64().await
-}
-
-/// Returns the sum. The driver listens on the address `bind`, and executors reach it at `host`.
-pub async fn driver(
-    cluster: Arc<dyn Cluster>,
-    template: PodTemplate,
-    bind: &str,
-    host: &str,
-) -> Result<u64, Box<dyn Error>> {
-    // 1. Start a fleet of three executors.
-    let listener = TcpListener::bind((bind, 0)).await?;
-    let mut fleet = Fleet::builder(cluster.fleet())
-        .group("workers", 3, template)
-        .url(format!("{host}:{}", listener.local_addr()?.port()))
-        .start(cluster)?;
-
-    let mut queue: Vec<u64> = (1..=30).collect();
-    let (mut idle, mut running, mut sum) = (Vec::new(), JoinSet::new(), 0);
-    while !queue.is_empty() || !running.is_empty() {
-        tokio::select! {
-            biased;
-            // 2. Report each executor that connects.
-            connection = listener.accept() => {
-                let (mut stream, _) = connection?;
-                if let Some(id) = read_id(&mut stream).await {
-                    fleet.handle.registered(id)?;
-                    idle.push((id, stream));
-                }
-            }
-            // 3. Collect a result, or report the failure.
-            Some(finished) = running.join_next() => match finished? {
-                (id, stream, _, Ok(square)) => {
-                    sum += square;
-                    idle.push((id, stream));
-                }
-                (id, _, number, Err(error)) => {
-                    fleet.handle.failed(id, format!("task {number}: {error}"))?;
-                }
-            },
-            // 4. Let an executor go when Evenkeel asks for it.
-            event = fleet.events.recv() => {
-                let event = event.ok_or("the fleet has ended")?;
-                if let Event::Notice(Notice::Drain { executor, .. }) = event {
-                    fleet.handle.drained(executor)?;
-                }
-                #[cfg(not(test))]
-                println!("{event}");
-            }
-        }
-        // Assigning tasks is the engine's job, so Evenkeel has no part in it.
-        while !idle.is_empty()
-            && let Some(number) = queue.pop()
-        {
-            let (id, mut stream) = idle.remove(0);
-            running.spawn(async move {
-                let result = run_task(&mut stream, number).await;
-                (id, stream, number, result)
-            });
-        }
-    }
-
-    // 5. Delete the executors, and wait until they are gone.
-    fleet.handle.shutdown(Shutdown::Delete)?;
-    drop((listener, idle));
-    fleet.finished().await?;
-    Ok(sum)
 }

@@ -15,7 +15,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     }
     let cluster = ProcessCluster::open(&env::current_dir()?.join("state"), "squares")?;
     let template = PodTemplate::from_command("unused", [env::current_exe()?.to_string_lossy()])?;
-    let sum = engine::driver(Arc::new(cluster), template, "127.0.0.1", "127.0.0.1").await?;
+    let sum = engine::driver(Arc::new(cluster), template, "127.0.0.1").await?;
     println!("the sum is {sum}");
     Ok(())
 }

@@ -15,7 +15,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     }
     let cluster = KubeCluster::connect(&KubeOptions::default(), "squares").await?;
     let template = PodTemplate::from_image("registry.example/squares:1")?;
-    let sum = engine::driver(Arc::new(cluster), template, "0.0.0.0", &env::var("POD_IP")?).await?;
+    let sum = engine::driver(Arc::new(cluster), template, &env::var("POD_IP")?).await?;
     println!("the sum is {sum}");
     Ok(())
 }

@@ -10,7 +10,7 @@ fn sum_survives_faults() {
         .turmoil(|_| {})
         .driver(|cluster| async {
             let template = PodTemplate::from_image("squares:1").unwrap();
-            let sum = engine::driver(cluster, template, "0.0.0.0", "driver").await;
+            let sum = engine::driver(cluster, template, "driver").await;
             sum.map(|sum| assert_eq!(sum, 9455))
         })
         .worker(|pod| async move {

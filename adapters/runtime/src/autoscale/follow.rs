@@ -19,7 +19,8 @@ impl Autoscaler {
     /// Sets the group's [target](Self::target) and reports the state of its executors. Those in
     /// `needed` are reported as busy and the others as idle; a draining executor is reported as
     /// drained once it is no longer needed. Do not call [`Handle::busy`], [`Handle::idle`] or
-    /// [`Handle::drained`] for this group yourself.
+    /// [`Handle::drained`] for this group yourself. With [`Workers`](crate::Workers), call
+    /// [`autoscale`](crate::Workers::autoscale) instead.
     ///
     /// Idle executors are removed only if the fleet was built with
     /// [`scale_down_idle`](crate::FleetBuilder::scale_down_idle), or the group has `scale_down: idle`.
