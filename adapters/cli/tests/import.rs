@@ -472,7 +472,9 @@ fn a_deployments_strategy_becomes_roll_keys() {
     let (_, fleet, _) = import(&deployment("minReadySeconds: 120", ""));
     assert_eq!(fleet["config"]["healthy_after"], "120s");
     let recreate = deployment("strategy: {type: Recreate}", "");
-    assert_eq!(reported(&recreate), ["spec.strategy.type"]);
+    let (status, fleet, err) = import(&recreate);
+    assert_eq!((status, fleet.is_null()), (2, true));
+    assert_contains(&err, "has the strategy Recreate");
 }
 
 #[test]

@@ -47,7 +47,10 @@ const IMPORTERS: [(&str, &str, Importer); 8] = [
         "core apps batch extensions",
         "Pod pod PodTemplate Deployment StatefulSet DaemonSet ReplicaSet ReplicationController \
          Job CronJob",
-        |root, _| Ok(workloads::import(root).map(Imported::Pods)),
+        |root, _| {
+            workloads::refuse_recreate(root)?;
+            Ok(workloads::import(root).map(Imported::Pods))
+        },
     ),
     ("core", "ConfigMap", |root, name| {
         Ok(import_config_map(root, name).map(Imported::Settings))

@@ -135,10 +135,8 @@ fn copy_deployment_fields(deployment: &Value, spec: &mut Value) {
         Value::Number(count) if count.is_u64() => json!(count),
         _ => json!("25%"),
     };
-    (spec["roll"]["maxSurge"], spec["roll"]["maxUnavailable"]) = match strategy["type"].as_str() {
-        Some("Recreate") => (json!(0), json!("100%")),
-        _ => (limit("maxSurge"), limit("maxUnavailable")),
-    };
+    spec["roll"]["maxSurge"] = limit("maxSurge");
+    spec["roll"]["maxUnavailable"] = limit("maxUnavailable");
 }
 
 /// Returns an object's metadata without the fields that the cluster has added.

@@ -31,6 +31,19 @@ const UNSUPPORTED_JOB_FIELDS: [(&str, &str); 4] = [
 
 const OWN_SELECTOR: &str = "Evenkeel finds its pods by its own labels";
 
+/// Fails for a Deployment whose old and new pods must not overlap, which no fleet guarantees.
+pub fn refuse_recreate(root: &Field<'_>) -> Result<(), String> {
+    let object = root.peek();
+    if object["spec"]["strategy"]["type"] != "Recreate" {
+        return Ok(());
+    }
+    Err(format!(
+        "Deployment {} has the strategy Recreate, but a fleet runs old and new pods at the same \
+         time; if they may overlap, remove the strategy and import it again",
+        object["metadata"]["name"]
+    ))
+}
+
 /// Imports one of the built-in kinds. Returns `None` if it has no pod template.
 pub fn import(root: &Field<'_>) -> Option<Object> {
     let mut pod = object::template_in(root.peek())?;
@@ -103,13 +116,6 @@ fn read_rollout(spec: &Field<'_>, replicas: u64, group: &mut Group) {
             let surge = hundredths(&limits.get("maxSurge"), replicas).div_ceil(100);
             let unavailable = hundredths(&limits.get("maxUnavailable"), replicas) / 100;
             (surge, unavailable)
-        }
-        Some("Recreate") => {
-            kind.unsupported(
-                "all executors are replaced at once, but a new one may start before the last old \
-                 one has exited",
-            );
-            (0, replicas)
         }
         Some(_) => return kind.unsupported("expected RollingUpdate or Recreate"),
     };

@@ -144,6 +144,11 @@ async fn report_conflicts(cluster: &Cluster) {
         let strategy = json!({"type": strategy, "rollingUpdate": null});
         patch("deployment/web", json!({"strategy": strategy}));
         until(expected).await;
+        let is_refused = async || {
+            let stalled = reason(&cluster.tasks("shop").await, "Stalled").to_owned();
+            (stalled == "InvalidSpec") == (expected == "RecreateStrategy")
+        };
+        cluster.until("only Recreate is refused", is_refused).await;
     }
     assert_eq!(replicas(cluster).await, 2);
 }

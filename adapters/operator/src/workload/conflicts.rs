@@ -79,14 +79,19 @@ pub(super) fn find<'a>(
     };
     let mut conflicts: Vec<_> = objects.into_iter().take(MAX_NAMED).map(describe).collect();
     if is_recreate {
-        let message = format!(
-            "Deployment {deployment} has the strategy Recreate, but a Fleet runs old and new pods at the \
-             same time, also during the takeover; if they must not overlap, use no Fleet, and otherwise \
-             set the strategy to RollingUpdate"
-        );
-        conflicts.push(("RecreateStrategy", message));
+        conflicts.push(recreate(deployment));
     }
     conflicts
+}
+
+/// Returns the reason and the message why a Fleet refuses a Deployment with the strategy `Recreate`.
+pub(super) fn recreate(deployment: &str) -> (&'static str, String) {
+    let message = format!(
+        "Deployment {deployment} has the strategy Recreate, so the Fleet refuses it, because a Fleet \
+         runs old and new pods at the same time; if they may overlap, set the strategy to \
+         RollingUpdate, and otherwise use no Fleet"
+    );
+    ("RecreateStrategy", message)
 }
 
 /// Returns the condition `WorkloadCompatible`.

@@ -362,6 +362,10 @@ impl Workload {
         };
         let (status, replicas) = (self.status.as_mut()?, deployment.spec.replicas);
         let ready = fleet.map(|it| it.ready);
+        if deployment.spec.is_recreate() && ready.is_none() && replicas > 0 {
+            let (reason, message) = conflicts::recreate(&status.name);
+            return Some((false, reason, message));
+        }
         if let Some(ready) = ready.or((replicas == 0).then_some(0)) {
             status.takeover = status.takeover.observe(replicas, ready);
         }

@@ -1,6 +1,7 @@
 //! Reads a Fleet's `workloadRef`, and completes its spec with the Deployment's template.
 
 use super::{
+    conflicts,
     deployment::Deployment,
     template::{adapt_template, apply_patch},
 };
@@ -46,6 +47,10 @@ pub(super) fn complete(
     let patches = [spec["template"].take(), spec["templatePatch"].take()];
     if let Some(fields) = spec.as_object_mut() {
         fields.retain(|key, _| key != "workloadRef" && key != "templatePatch");
+    }
+    if deployment.spec.is_recreate() {
+        let (_, message) = conflicts::recreate(name);
+        return Err(format!("spec.workloadRef: {message}"));
     }
     if deployment.spec.paused {
         if current.is_null() {
