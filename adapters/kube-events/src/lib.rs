@@ -18,7 +18,7 @@ use self::{
     throttle::{RECOVERED, Throttle},
 };
 use evenkeel_api::pod::OwnerReference;
-use evenkeel_core::{Status, output::Notice};
+use evenkeel_core::{Status, output::Notice, plan::Reason};
 use evenkeel_kube::{KubeCluster, events::EventWriter};
 use evenkeel_runtime::{Event, Handle, Internals};
 use std::{sync::Arc, time::Duration};
@@ -131,14 +131,25 @@ async fn run(
     refusals: impl Fn() -> Refusals,
     mut throttle: Throttle,
 ) {
+    let mut has_led = false;
     loop {
         let observed = Observations {
             refusals: refusals(),
             ..observations.borrow_and_update().clone()
         };
-        let problems = collect_problems(&status.borrow_and_update(), &observed);
-        throttle.observe(Instant::now(), problems);
-        for (reason, note) in throttle.take_due(Instant::now()) {
+        let current = status.borrow_and_update().clone();
+        let mut groups = current.groups.values();
+        let lacks_lease = groups.any(|group| group.reasons.contains_key(&Reason::NoLease));
+        has_led |= !lacks_lease && !current.groups.is_empty();
+        // LIVE-1: a driver that has lost the lease writes nothing. One that has never held it
+        // explains why.
+        let is_silent = has_led && lacks_lease;
+        let mut due = Vec::new();
+        if !is_silent {
+            throttle.observe(Instant::now(), collect_problems(&current, &observed));
+            due.extend(throttle.take_due(Instant::now()));
+        }
+        for (reason, note) in due {
             let kind = if reason == RECOVERED {
                 "Normal"
             } else {
@@ -146,7 +157,7 @@ async fn run(
             };
             writer.write(kind, reason, note).await;
         }
-        let wake = throttle.next_wake();
+        let wake = throttle.next_wake().filter(|_| !is_silent);
         tokio::select! {
             biased;
             changed = status.changed() => if changed.is_err() { return },
