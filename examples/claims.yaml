@@ -9,7 +9,6 @@
 # patch on pods/resize.
 fleet: shuffle
 cluster: fake
-shutdown: delete
 for: 20s
 
 config: {max_failures: 100}

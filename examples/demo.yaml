@@ -5,7 +5,6 @@
 # The fleet starts, replaces the executors that it loses, and shuts down after 30 seconds.
 fleet: demo
 cluster: fake
-shutdown: delete
 for: 30s
 
 config:

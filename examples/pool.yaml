@@ -5,7 +5,6 @@
 # It needs `python` with dask-evenkeel and `spark-submit` on PATH, and the plug-in's jar; remove the group that you don't need.
 fleet: warm
 cluster: process
-shutdown: delete   # Ctrl-C also ends hired executors; with `leave`, they survive a restart of the driver
 
 groups:
   dask:

@@ -5,7 +5,6 @@
 # The labels are Karpenter's. Other clusters have their own, such as cloud.google.com/gke-spot: "true".
 fleet: nightly
 cluster: kube
-shutdown: delete
 
 groups:
   workers:

@@ -2,8 +2,7 @@
 //! policy.
 //!
 //! Sample your task counts periodically, for example once a second, and pass them to
-//! [`follow`](Autoscaler::follow). Build the fleet with
-//! [`scale_down_idle`](crate::FleetBuilder::scale_down_idle), or it keeps its idle executors.
+//! [`follow`](Autoscaler::follow).
 //!
 //! ```
 //! use evenkeel::{Autoscaler, Event, Fleet, Load, Needed, Notice, PodTemplate};

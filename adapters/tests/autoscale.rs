@@ -247,22 +247,20 @@ async fn executors_scale_up_for_tasks_and_down_when_unneeded() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn idle_executors_are_removed_or_the_fleet_warns_once() {
+async fn idle_executors_are_removed_and_needed_ones_are_busy() {
     use crate::on_fake::{healthy_cluster, serve, template};
-    let builder = || evenkeel::Fleet::builder("demo").group("a", 5, template());
-    let removing = builder().scale_down_idle(Duration::from_secs(10));
-    for (builder, expected) in [(builder(), (5, 1)), (removing, (0, 0))] {
-        let started = builder.start(std::sync::Arc::new(healthy_cluster()));
-        let mut fleet = started.expect("the fleet starts");
-        let mut events = serve(&mut fleet, 30).await;
-        let (mut autoscaler, needed) = (Autoscaler::new(4), Needed::new());
-        for _ in 0..10 {
-            let followed = autoscaler.follow(&fleet.handle, "a", Load::default(), &needed);
-            followed.await.expect("the fleet is running");
-            events.extend(serve(&mut fleet, 10).await);
-        }
-        events.retain(|event| event.to_string().contains("scale_down_idle"));
-        let executors = fleet.handle.status().borrow().groups["a"].counting;
-        assert_eq!((executors, events.len()), expected);
+    let builder = evenkeel::Fleet::builder("demo").group("a", 5, template());
+    let started = builder.start(std::sync::Arc::new(healthy_cluster()));
+    let mut fleet = started.expect("the fleet starts");
+    serve(&mut fleet, 30).await;
+    let first = evenkeel::ExecutorId::new(1, 1);
+    let (mut autoscaler, needed) = (Autoscaler::new(4), Needed::from([first]));
+    for _ in 0..20 {
+        let followed = autoscaler.follow(&fleet.handle, "a", Load::default(), &needed);
+        followed.await.expect("the fleet is running");
+        serve(&mut fleet, 10).await;
     }
+    let snapshot = fleet.handle.snapshot().await.expect("the fleet is running");
+    let executors = snapshot.executors().map(|(id, it)| (id, it.is_busy()));
+    assert_eq!(Vec::from_iter(executors), [(first, true)]);
 }

@@ -37,6 +37,7 @@ mod shutdown_on_fake;
 mod skip;
 mod stalls_on_fake;
 mod targets_on_fake;
+mod tasks_on_fake;
 mod upgrade;
 mod valid;
 mod validation;

@@ -206,7 +206,8 @@ pub struct ScaleDownConfig {
     /// nodes (SPOT). The shell sets the annotations.
     #[serde(default)]
     pub protect_busy: bool,
-    /// Maximum duration of a drain (SHRINK-2). [`Span::NEVER`] means no limit.
+    /// Maximum duration of a drain (SHRINK-2). [`Span::NEVER`] means no limit. With the default,
+    /// [`Span::AUTO`], there is no limit for a busy executor, and one of 5 minutes for any other.
     pub drain_timeout: Span,
     /// Rate limit for deleting excess executors (SHRINK-5). `None` means no limit.
     pub max_deletes: Option<DeleteBudget>,
@@ -414,8 +415,7 @@ pub struct GroupConfig {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<u64>,
     /// Whether the group is a pool, whose executors wait until a client hires them (POOL). The exit
-    /// of a hired executor never counts as a failure. A lower target removes waiting executors only
-    /// with [`Shrink::Idle`], which a fleet file sets automatically.
+    /// of a hired executor never counts as a failure.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub pool: bool,
     /// Set if the pool adjusts the group's target to the demand (POOL). Only the pool reads this.
@@ -425,8 +425,7 @@ pub struct GroupConfig {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_hire: Option<Span>,
     /// Set if the executors report on themselves whether they are busy (WORK). Ignored in a pool and
-    /// without an engine. A lower target removes idle workers only with [`Shrink::Idle`], which a
-    /// fleet file sets automatically.
+    /// without an engine.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub self_reporting: Option<SelfReporting>,
 }
@@ -626,7 +625,7 @@ pub enum Replace {
 pub enum Shrink {
     /// Only when the engine releases them: `scale_down: manual` in a fleet file.
     Asked,
-    /// A lower target removes idle executors: `scale_down: idle`.
+    /// A lower target removes idle executors: `scale_down: idle`, the default.
     Idle {
         /// How long an executor must be idle before it can be removed.
         timeout: Span,

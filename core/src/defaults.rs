@@ -13,6 +13,9 @@ use crate::{
 };
 use std::collections::BTreeMap;
 
+/// How long an executor must be idle by default before a lower target removes it.
+pub const IDLE_TIMEOUT: Span = Span::seconds(60);
+
 impl Default for Config {
     fn default() -> Self {
         config()
@@ -58,7 +61,7 @@ pub fn config() -> Config {
         shrinking: ScaleDownConfig {
             pending_protection: Span::seconds(60),
             protect_busy: false,
-            drain_timeout: Span::seconds(300),
+            drain_timeout: Span::AUTO,
             max_deletes: None,
             suspicious_loss: Some(50),
         },
@@ -108,7 +111,9 @@ pub fn group() -> GroupConfig {
     GroupConfig {
         max_pending: None,
         replace: Replace::AtOnce,
-        shrink: Shrink::Asked,
+        shrink: Shrink::Idle {
+            timeout: IDLE_TIMEOUT,
+        },
         auto_idle_timeout: false,
         consolidate: false,
         before_loss: true,

@@ -175,6 +175,9 @@ pub struct Checkpoint {
     /// Whether the fleet was suspended on request (SHRINK-4).
     #[serde(skip_serializing_if = "crate::is_default")]
     pub suspended: bool,
+    /// Whether any executor has been reported as busy (SHRINK-2).
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub had_task: bool,
     /// The executors that were released or killed, and are not gone yet (SHRINK-2).
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub removals: BTreeMap<ExecutorId, Removal>,

@@ -146,7 +146,7 @@ reasons! {
         PodNotReady => Some(Unmet::WaitingForRegistration),
         /// The rollout has made no progress for `roll.progress_timeout` (ROLL).
         RolloutStalled => None,
-        /// The worker was chosen for removal, but has not confirmed that it has no task (WORK).
+        /// The executor was chosen for removal, but may still have a task (SHRINK-2, WORK).
         WaitingForTasks => None,
         /// The executor no longer counts, but is still draining, or its pod is not gone yet.
         Terminating => None,

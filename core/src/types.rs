@@ -122,6 +122,9 @@ impl Span {
     /// A duration that never elapses.
     pub const NEVER: Span = Span(u64::MAX);
 
+    /// The value `auto` of a timeout that has one: it does not elapse while an executor is busy.
+    pub const AUTO: Span = Span(u64::MAX - 1);
+
     /// Returns a duration of `n` seconds.
     #[must_use]
     pub const fn seconds(n: u64) -> Span {

@@ -412,10 +412,11 @@ impl Checker {
             let message = "conflicts with config.engine: none, which ignores all reports; remove \
                            config.engine";
             self.error(Tolerable, "self_reporting", message);
-        } else if group.shrink != Shrink::Asked {
-            let message = "idle conflicts with config.engine: none, because no engine reports idle \
+        } else if matches!(group.shrink, Shrink::Idle { timeout } if timeout != crate::defaults::IDLE_TIMEOUT)
+        {
+            let message = "conflicts with config.engine: none, because no engine reports idle \
                            executors; remove the key, since lowering the target is enough";
-            self.error(Tolerable, "shrink", message);
+            self.error(Tolerable, "idle_timeout", message);
         }
         let conflict = "requires metrics, which are not reported with config.engine: none";
         if matches!(

@@ -50,11 +50,13 @@ commands find it by name if they run on the same machine as the same user.
 
 Shutdown:
   However the run ends, `shutdown` in the fleet file decides what happens to
-  the executors: delete, drain or leave. To start a fleet and exit, set
+  the executors: delete, drain or leave. By default, they are deleted once
+  their reported tasks have finished. To start a fleet and exit, set
   `shutdown: leave` and pass --until-converged.
 
   The first Ctrl-C or SIGTERM starts the shutdown, as does a closed output
-  pipe (`| head`). A second signal exits immediately without cleaning up.
+  pipe (`| head`). A second signal ends the wait for tasks. If there is no
+  such wait, it exits immediately without cleaning up.
   Closing the terminal also starts the shutdown, unless you use nohup.
 
   To end the run whenever its parent process exits, have the parent keep a
@@ -436,9 +438,10 @@ pub struct RunArgs {
     /// without a terminal]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     pub connect_timeout: Option<Span>,
-    /// Abandon a shutdown that takes longer than this and exit with status 1
-    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "10m")]
-    pub shutdown_timeout: Span,
+    /// Abandon a shutdown that takes longer than this and exit with status 1 [default: 10m after
+    /// the last task]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    pub shutdown_timeout: Option<Span>,
 }
 
 impl RunArgs {

@@ -41,6 +41,7 @@ mod serving;
 mod skip;
 mod spark_pods;
 mod standard_streams;
+mod stopping;
 #[cfg(target_os = "linux")]
 mod targets;
 #[cfg(target_os = "linux")]

@@ -28,7 +28,7 @@ pub fn info(driver: &Driver) -> &RunInfo {
 }
 
 /// Watches the fleet file, and runs the fleet until it stops. The first message on `stops` starts a
-/// shutdown, and the second one aborts it. A message on `sighups` reloads the file immediately.
+/// shutdown, and each further one shortens it. A message on `sighups` reloads the file immediately.
 /// With `is_service`, the fleet keeps running when the reader of the view's output is gone.
 pub async fn run(
     mut driver: Driver,

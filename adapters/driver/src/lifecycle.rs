@@ -7,7 +7,7 @@ use super::{
     updates::{FleetControl, SyncState, Update},
     view::{RunInfo, RunView},
 };
-use evenkeel_core::{ExecutorId, Span, Status, input::Shutdown, output::Notice};
+use evenkeel_core::{ExecutorId, Span, Status, input::Shutdown, output::Notice, plan::Reason};
 use evenkeel_runtime::{Event, status_lines};
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 use tokio::{
@@ -24,11 +24,17 @@ const SLOW_SHUTDOWN: Duration = Duration::from_secs(2);
 /// How long to try to shut down if this run held the lease but has never managed to list the
 /// executors. Allows for several attempts.
 const UNLISTED_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long a shutdown may take by default, from when it no longer waits for a task.
+const SHUTDOWN_TIMEOUT: Span = Span::seconds(600);
+/// A stop request that follows another within this time is a copy of it. Programs such as `timeout`
+/// signal both their child and its process group.
+const DUPLICATE_STOP: Duration = Duration::from_millis(200);
 
 /// The reason for a stop request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stop {
-    /// The user requested a shutdown. A second request exits immediately.
+    /// The user requested a shutdown. A further request ends a drain by deleting the executors, and
+    /// otherwise exits immediately.
     Requested,
     /// The parent process, which was also the engine, has exited.
     Orphaned,
@@ -41,7 +47,9 @@ pub enum Exit {
     Success,
     /// The fleet halted, failed or did not reach its target in time.
     Failed,
-    /// A second stop request aborted the shutdown.
+    /// A further stop request ended the drain, and the executors were deleted.
+    Killed,
+    /// A further stop request aborted the shutdown.
     Interrupted,
 }
 
@@ -54,9 +62,9 @@ pub struct RunOptions {
     pub run_for: Option<Span>,
     /// Shut down as soon as the fleet reaches its target.
     pub until_converged: bool,
-    /// The shutdown policy for the executors (LIVE-4).
-    pub shutdown: Shutdown,
-    /// Maximum duration of the shutdown.
+    /// The shutdown policy for the executors (LIVE-4), or `None` for the fleet's default.
+    pub shutdown: Option<Shutdown>,
+    /// Maximum duration of the shutdown, or [`Span::AUTO`].
     pub shutdown_timeout: Span,
     /// Whether to act as the engine, which registers executors and confirms drains.
     pub act_as_engine: bool,
@@ -117,10 +125,19 @@ struct Run<'a> {
     out_of_time: bool,
     /// Whether a signal, a key or the control API requested the shutdown.
     stop_requested: bool,
-    /// Whether the shutdown terminates the executors.
-    terminates_executors: bool,
+    /// The policy that the shutdown applies, or `None` if there is no shutdown or this run is a
+    /// standby.
+    policy: Option<Shutdown>,
+    /// When the last stop request that had an effect arrived.
+    last_stop: Option<Instant>,
+    /// Whether a stop request has ended the drain.
+    was_killed: bool,
     /// Whether the message about a slow shutdown has been shown.
     wait_reported: bool,
+    /// Number of executors that are being removed and may still have a task.
+    busy_count: u64,
+    /// When the shutdown last waited for drains.
+    last_drain_wait: Instant,
     /// The cluster operations that are currently failing. If there are any, a slow shutdown checks
     /// whether to give up.
     failing_operations: BTreeSet<&'static str>,
@@ -128,8 +145,8 @@ struct Run<'a> {
     executor_count: u64,
 }
 
-/// Runs the fleet until it stops. The first message on `stops` starts a shutdown, and the second
-/// one exits immediately.
+/// Runs the fleet until it stops. The first message on `stops` starts a shutdown, and each
+/// further one shortens it.
 pub async fn run(
     options: &RunOptions,
     fleet: &mut dyn FleetControl,
@@ -149,8 +166,12 @@ pub async fn run(
         shutdown_started: None,
         out_of_time: false,
         stop_requested: false,
-        terminates_executors: false,
+        policy: None,
+        last_stop: None,
+        was_killed: false,
         wait_reported: false,
+        busy_count: 0,
+        last_drain_wait: Instant::now(),
         failing_operations: BTreeSet::new(),
         executor_count: 0,
     };
@@ -161,21 +182,10 @@ pub async fn run(
         tokio::select! {
             // Updates come last, because only they can be ready all the time.
             biased;
-            Some(stop) = stops.recv() => match (stop, run.shutdown_started) {
-                (Stop::Orphaned, shutdown_started) => {
-                    run.acts_as_engine = true;
-                    for executor in std::mem::take(&mut run.draining) {
-                        run.fleet.drained(executor);
-                    }
-                    run.stops_to_ignore = u32::from(shutdown_started.is_none());
-                    run.begin_shutdown(ORPHANED);
-                }
-                (Stop::Requested, None) => {
-                    run.stop_requested = true;
-                    run.begin_shutdown(STOPPED);
-                }
-                (Stop::Requested, Some(_)) if run.stops_to_ignore > 0 => run.stops_to_ignore -= 1,
-                (Stop::Requested, Some(_)) => return Exit::Interrupted,
+            Some(stop) = stops.recv() => match stop {
+                Stop::Orphaned => run.on_orphaned(),
+                Stop::Requested if run.on_stop_request() => {}
+                Stop::Requested => return Exit::Interrupted,
             },
             () = sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => match run.shutdown_started {
                 None => {
@@ -186,6 +196,9 @@ pub async fn run(
             },
             _ = ticks.tick() => {
                 run.detect_shutdown();
+                if run.waits_for_drains() {
+                    run.last_drain_wait = Instant::now();
+                }
                 let (now, calls) = (run.now(), run.fleet.calls());
                 run.display(|view| view.tick(now, &calls));
                 let elapsed = run.shutdown_started.map(|(since, _)| since.elapsed());
@@ -227,9 +240,65 @@ impl Run<'_> {
     fn deadline(&self) -> Option<Instant> {
         let (from, span) = match self.shutdown_started {
             None => (self.started, self.options.run_for?),
-            Some((since, _)) => (since, self.options.shutdown_timeout),
+            Some((since, _)) => match self.options.shutdown_timeout {
+                Span::AUTO if self.waits_for_drains() => return None,
+                Span::AUTO => (since.max(self.last_drain_wait), SHUTDOWN_TIMEOUT),
+                timeout => (since, timeout),
+            },
         };
         from.checked_add(Duration::from_millis(span.0))
+    }
+
+    fn is_draining(&self) -> bool {
+        self.policy == Some(Shutdown::Drain)
+    }
+
+    /// Returns whether the shutdown waits for drains, instead of for a cluster that is failing.
+    fn waits_for_drains(&self) -> bool {
+        self.is_draining() && (self.busy_count > 0 || self.failing_operations.is_empty())
+    }
+
+    /// Starts or shortens the shutdown. Returns `false` if the run is to exit immediately.
+    fn on_stop_request(&mut self) -> bool {
+        let is_duplicate = (self.last_stop).is_some_and(|at| at.elapsed() < DUPLICATE_STOP);
+        if self.shutdown_started.is_none() {
+            self.stop_requested = true;
+            self.begin_shutdown(STOPPED);
+        } else if self.stops_to_ignore > 0 {
+            self.stops_to_ignore -= 1;
+        } else if is_duplicate && (self.is_draining() || self.was_killed) {
+            return true;
+        } else if self.is_draining() {
+            self.was_killed = true;
+            self.end_drain();
+        } else {
+            return false;
+        }
+        self.last_stop = Some(Instant::now());
+        true
+    }
+
+    /// Takes over from the parent process. Unless the fleet file asks for a drain, the executors do
+    /// not outlive that process for their tasks.
+    fn on_orphaned(&mut self) {
+        self.acts_as_engine = true;
+        for executor in std::mem::take(&mut self.draining) {
+            self.fleet.drained(executor);
+        }
+        self.stops_to_ignore = u32::from(self.shutdown_started.is_none());
+        let policy = *self.options.shutdown.get_or_insert(Shutdown::Delete);
+        self.begin_shutdown(ORPHANED);
+        if self.is_draining() && policy == Shutdown::Delete && self.busy_count > 0 {
+            self.end_drain();
+        }
+    }
+
+    /// Deletes the executors that the shutdown is draining.
+    fn end_drain(&mut self) {
+        self.fleet.shutdown(Shutdown::Delete);
+        (self.policy, self.wait_reported) = (Some(Shutdown::Delete), false);
+        let now = self.now();
+        self.display(|view| view.note(now, "deleting the executors without waiting for tasks"));
     }
 
     fn display(&mut self, write: impl FnOnce(&mut dyn RunView) -> io::Result<()>) {
@@ -297,7 +366,12 @@ impl Run<'_> {
     fn report_wait(&mut self) {
         if !std::mem::replace(&mut self.wait_reported, true) {
             let (now, executor_count) = (self.now(), self.executor_count);
-            let message = match self.terminates_executors && executor_count > 0 {
+            let terminates = self.policy.is_some_and(|policy| policy != Shutdown::Leave);
+            let message = match terminates && executor_count > 0 {
+                true if self.is_draining() && self.busy_count > 0 => format!(
+                    "waiting for the tasks of {}",
+                    status_lines::executors(self.busy_count)
+                ),
                 true => format!(
                     "waiting for {} to terminate",
                     status_lines::executors(executor_count)
@@ -307,8 +381,11 @@ impl Run<'_> {
                 }
                 false => "waiting for pending cluster requests".to_owned(),
             };
-            let message =
-                format!("{message}; press Ctrl-C to exit immediately without cleaning up");
+            let effect = match self.is_draining() {
+                true => "delete the executors immediately",
+                false => "exit immediately without cleaning up",
+            };
+            let message = format!("{message}; press Ctrl-C to {effect}");
             self.display(|view| view.note(now, &message));
         }
     }
@@ -322,6 +399,7 @@ impl Run<'_> {
             .values()
             .flat_map(|group| group.by_class.values());
         self.executor_count = classes.sum();
+        self.busy_count = busy_executors(status);
         if self.shutdown_started.is_none() {
             self.tally.record_status(status, now);
         }
@@ -335,7 +413,7 @@ impl Run<'_> {
     fn begin_shutdown(&mut self, reason: &str) {
         self.detect_shutdown();
         if self.shutdown_started.is_none() {
-            let policy = self.options.shutdown;
+            let policy = (self.options.shutdown).unwrap_or_else(|| self.fleet.default_shutdown());
             self.fleet.shutdown(policy);
             self.on_shutdown_started(policy, reason);
         }
@@ -357,8 +435,11 @@ impl Run<'_> {
         if self.shutdown_started.is_none() {
             self.shutdown_started = Some((Instant::now(), self.tally.so_far.at_target));
             let (now, policy) = (self.now(), (!self.tally.is_standby).then_some(policy));
-            self.terminates_executors = policy.is_some_and(|policy| policy != Shutdown::Leave);
+            self.policy = policy;
             self.display(|view| view.stopping(now, policy, reason));
+        } else if let Some(current) = &mut self.policy {
+            // A client of the control API may have asked for a more forceful policy.
+            *current = policy.max(*current);
         }
     }
 
@@ -379,10 +460,18 @@ impl Run<'_> {
         // the fleet.
         let failed_by_halt = self.tally.halted && !self.stop_requested;
         match result {
+            Ok(()) if self.was_killed => Exit::Killed,
             Ok(()) if !missed && !failed_by_halt => Exit::Success,
             _ => Exit::Failed,
         }
     }
+}
+
+/// Returns the number of executors that are being removed and may still have a task.
+fn busy_executors(status: &Status) -> u64 {
+    let groups = status.groups.values();
+    let waits = groups.filter_map(|group| group.reasons.get(&Reason::WaitingForTasks));
+    waits.map(|wait| wait.executors).sum()
 }
 
 #[cfg(test)]
@@ -468,6 +557,10 @@ mod tests {
                 .expect("lock is not poisoned")
                 .get_or_insert(Instant::now());
             self.record(format!("shutdown {policy:?}"));
+        }
+
+        fn default_shutdown(&self) -> Shutdown {
+            Shutdown::Drain
         }
 
         fn requested_shutdown(&self) -> Option<Shutdown> {
@@ -565,7 +658,7 @@ mod tests {
             },
             run_for: None,
             until_converged: false,
-            shutdown: Shutdown::Delete,
+            shutdown: Some(Shutdown::Delete),
             shutdown_timeout: Span::seconds(600),
             act_as_engine: false,
             is_service: false,
@@ -616,7 +709,7 @@ mod tests {
     async fn run_stops_when_converged() {
         let options = RunOptions {
             until_converged: true,
-            shutdown: Shutdown::Leave,
+            shutdown: Some(Shutdown::Leave),
             ..default_options()
         };
         let mut script = Script::new([(0, at_target(false)), (5000, at_target(true))]);
@@ -761,7 +854,7 @@ mod tests {
             status.groups = BTreeMap::from([("small".into(), group)]);
             let options = RunOptions {
                 run_for: Some(Span::seconds(1)),
-                shutdown,
+                shutdown: Some(shutdown),
                 ..default_options()
             };
             let mut script = Script::new([(0, Update::Status(Arc::new(status)))]);
@@ -771,6 +864,39 @@ mod tests {
             run(&options, &mut script, &mut view, &mut stops).await;
             assert!(view.notes[0].starts_with(message), "{:?}", view.notes);
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn drain_waits_for_tasks_until_a_second_stop_request() {
+        let mut group = GroupStatus::default();
+        group.by_class = BTreeMap::from([(Class::Running, 3)]);
+        let busy = group.reasons.entry(Reason::WaitingForTasks).or_default();
+        busy.executors = 2;
+        let mut status = Status::default();
+        status.groups = BTreeMap::from([("small".into(), group)]);
+        let options = RunOptions {
+            shutdown: None,
+            shutdown_timeout: Span::AUTO,
+            ..default_options()
+        };
+        let mut script = Script::new([(0, Update::Status(Arc::new(status)))]);
+        script.hangs = true;
+        let (stop, mut stops) = unbounded_channel();
+        let user = async {
+            // The second signal is a copy of the first.
+            for millis in [1000, 10, 3_600_000, 5000] {
+                sleep(Duration::from_millis(millis)).await;
+                stop.send(Stop::Requested).expect("the run continues");
+            }
+        };
+        let mut view = RecordingView::default();
+        let (exit, ()) = tokio::join!(run(&options, &mut script, &mut view, &mut stops), user);
+        assert_eq!(exit, Exit::Interrupted);
+        assert_eq!(script.recorded(), ["shutdown Drain", "shutdown Delete"]);
+        assert_eq!(
+            view.notes[0],
+            "waiting for the tasks of 2 executors; press Ctrl-C to delete the executors immediately"
+        );
     }
 
     /// If the cluster is failing, a run that never held the lease or never listed the executors
@@ -798,7 +924,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn edited_shutdown_settings_take_effect() {
         let edit = Edit {
-            shutdown: Some((Shutdown::Leave, Some(Span::seconds(4)))),
+            shutdown: Some((Some(Shutdown::Leave), Some(Span::seconds(4)))),
             ..Edit::default()
         };
         let mut script = Script::new([(2000, Update::Edited(edit))]);

@@ -63,7 +63,8 @@ pub struct Options {
     pub run_for: Option<Span>,
     /// Whether the run ends as soon as the fleet reaches its target or is halted.
     pub until_converged: bool,
-    /// How long the shutdown at the end of a run may take. Defaults to 10 minutes.
+    /// How long the shutdown at the end of a run may take. The default, [`Span::AUTO`], is 10
+    /// minutes after the last task has finished.
     pub shutdown_timeout: Span,
     /// The shutdown that dropping the driver starts, as with
     /// [`FleetBuilder::on_drop`](evenkeel_runtime::FleetBuilder::on_drop). By default, the executors
@@ -97,7 +98,7 @@ impl Default for Options {
             reset_targets: false,
             run_for: None,
             until_converged: false,
-            shutdown_timeout: Span::seconds(600),
+            shutdown_timeout: Span::AUTO,
             on_drop: None,
             log: |level, message| match level <= Level::WARN {
                 true => tracing::warn!(target: "evenkeel::driver::options", "{message}"),

@@ -50,6 +50,9 @@ pub trait FleetControl: Send {
     /// Starts shutting down the fleet (LIVE-4).
     fn shutdown(&self, policy: Shutdown);
 
+    /// Returns the policy for a fleet file that names none.
+    fn default_shutdown(&self) -> Shutdown;
+
     /// Returns the policy of a requested shutdown, if any. The request may have come through the
     /// control API.
     fn requested_shutdown(&self) -> Option<Shutdown>;
@@ -184,6 +187,10 @@ impl FleetControl for RunningFleet {
 
     fn shutdown(&self, policy: Shutdown) {
         let _ = self.handle().shutdown(policy);
+    }
+
+    fn default_shutdown(&self) -> Shutdown {
+        self.handle().default_shutdown()
     }
 
     fn requested_shutdown(&self) -> Option<Shutdown> {

@@ -4,7 +4,7 @@ use super::{
     group::GroupKeys,
     keys::keys,
     values::{
-        Amount, Bound, Duration, OrNever, Share, at_least_one, duration_or_never, keyword_or_map,
+        Amount, Bound, Duration, OrNever, Share, at_least_one, drain_timeout, keyword_or_map,
         number, stands_for, switch,
     },
 };
@@ -65,9 +65,10 @@ keys! {
         pending_protection: Duration => shrinking.pending_protection | "SHRINK-1" | "DURATION" | "`60s`" | "30s",
         /// Whether Cluster Autoscaler and Karpenter may evict only idle executors.
         protect_busy: bool => shrinking.protect_busy | "SPOT" | "SWITCH" | "`false`" | "true",
-        /// An executor is deleted after draining for this long, unless `busy_timeout` applies.
-        #[serde(deserialize_with = "duration_or_never")]
-        drain_timeout: Duration => shrinking.drain_timeout | "SHRINK-2" | "OR_NEVER" | "`5m`" | "10m",
+        /// An executor is deleted after draining for this long, unless `busy_timeout` applies. With
+        /// `auto`, that is 5 minutes, but a busy executor has no limit.
+        #[serde(deserialize_with = "drain_timeout")]
+        drain_timeout: Duration => shrinking.drain_timeout | "SHRINK-2" | "a duration, `auto` or `never`" | "`auto`" | "10m",
         /// Rate limit for deletions during scale-down.
         max_deletes: MaxDeletes => shrinking.max_deletes | "SHRINK-5" | "a map `{size, every}`, or `none`" | "`none`" | "{size: 10, every: 1m}",
         /// If a pod list lacks this fraction of at least 10 executors, a relist must confirm it.

@@ -58,10 +58,10 @@ pub struct FleetKeys {
     /// `default`.
     #[serde(default)]
     pub namespace: Option<String>,
-    /// LIVE-4: what happens to the executors when the fleet ends: `delete` (the default), `drain`
-    /// or `leave`.
-    #[serde(default = "default_shutdown")]
-    pub shutdown: Shutdown,
+    /// LIVE-4: what happens to the executors when the fleet ends: `delete`, `drain` or `leave`. By
+    /// default, they are drained if any has been reported as busy or idle, and deleted otherwise.
+    #[serde(default)]
+    pub shutdown: Option<Shutdown>,
     /// How long `evenkeel run` runs the fleet. By default, it runs until it is stopped.
     #[serde(default, rename = "for")]
     pub run_for: Option<Duration>,
@@ -84,10 +84,6 @@ impl FleetKeys {
     }
 }
 
-fn default_shutdown() -> Shutdown {
-    Shutdown::Delete
-}
-
 /// A parsed and validated fleet file.
 #[derive(Clone, Debug)]
 pub struct FleetFile {
@@ -98,8 +94,8 @@ pub struct FleetFile {
     /// The namespace, or `None` for the client's namespace.
     pub namespace: Option<String>,
     /// The shutdown mode, which determines what happens to the executors when the fleet ends
-    /// (LIVE-4).
-    pub shutdown: Shutdown,
+    /// (LIVE-4). With `None`, they are drained if their tasks are reported, and deleted otherwise.
+    pub shutdown: Option<Shutdown>,
     /// How long to run the fleet, or `None` to run until it is stopped.
     pub run_for: Option<Span>,
     /// The controller's configuration.
@@ -279,7 +275,8 @@ pub(super) fn validate(
         );
     }
     if let IdlePolicy::End(mode) = &mut config.costs.on_max_idle {
-        *mode = keys.shutdown;
+        // An executor may get a task just as the fleet ends.
+        *mode = keys.shutdown.unwrap_or(Shutdown::Drain);
     }
     Ok(FleetFile {
         config,

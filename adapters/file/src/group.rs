@@ -42,16 +42,16 @@ keys! {
         max_pending: Bound => max_pending | "GROW-2" | "BOUND" | "`none`" | "5",
         /// Whether a terminating executor is replaced immediately or after it exits.
         replace: Replace => replace | "GROW-1" | "`at_once` or `after_termination`" | "`at_once`" | "after_termination",
-        /// `manual`: only the engine removes running executors, except in pools and self-reporting
-        /// groups. `idle`: lowering the target also removes idle ones.
+        /// `idle`: a lower target removes the executors that are reported idle. `manual`: only the
+        /// engine removes running executors, except in pools and self-reporting groups.
         #[serde(alias = "shrink")]
-        scale_down: ScaleDown | "SHRINK-2" | "`manual` or `idle`" | "`manual`" | "idle",
-        /// With `scale_down: idle`, the idle time before removal. `auto` derives it from the
-        /// executors' startup time.
-        idle_timeout: Option<IdleTimeout> | "SHRINK-2" | "a duration, or `auto`" | "implied `60s`" | "5m",
+        scale_down: Option<ScaleDown> | "SHRINK-2" | "`idle` or `manual`" | "implied `idle`" | "manual",
+        /// How long an executor must be idle before a lower target removes it. `auto` derives that
+        /// from the executors' startup time.
+        idle_timeout: Option<IdleTimeout> | "SHRINK-2" | "a duration, or `auto`" | "`60s`; `0s` in a pool or a self-reporting group without `scale_down: idle`" | "5m",
         /// Like `idle_timeout: auto`, but `idle_timeout` applies until a startup time is known.
         auto_idle_timeout: bool | "SHRINK-2" | "SWITCH" | "`false`" | "true",
-        /// Whether `scale_down: idle` prefers executors that empty a node, and keeps the last one.
+        /// Whether a lower target prefers idle executors that empty a node, and keeps the last one.
         consolidate: bool => consolidate | "SHRINK-2" | "SWITCH" | "`false`" | "true",
         /// Whether executors are replaced ahead of an announced disruption.
         #[serde(alias = "before_loss")]
@@ -423,11 +423,10 @@ impl<'de> Deserialize<'de> for InheritEnv {
 }
 
 /// SHRINK-2: how running executors are removed when a group scales down.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ScaleDown {
     /// Only the engine removes them, by naming each executor.
-    #[default]
     #[serde(alias = "asked")]
     Manual,
     /// Lowering the target also removes idle executors.
@@ -435,9 +434,6 @@ pub enum ScaleDown {
 }
 
 impl GroupKeys {
-    /// The default of `idle_timeout`.
-    pub const IDLE_TIMEOUT: Span = Span::seconds(60);
-
     /// The default of `report_timeout`.
     const REPORT_TIMEOUT: Span = Span::seconds(30);
 
@@ -446,22 +442,20 @@ impl GroupKeys {
     #[must_use]
     pub fn config(&self) -> GroupConfig {
         let is_auto = self.auto_idle_timeout || self.idle_timeout == Some(IdleTimeout::Auto);
+        let is_manual = self.scale_down == Some(ScaleDown::Manual);
+        let reports_itself = self.pool || self.self_reporting;
+        let timeout = match self.idle_timeout {
+            Some(IdleTimeout::Fixed(timeout)) if !is_manual => timeout,
+            _ if reports_itself && self.scale_down != Some(ScaleDown::Idle) => Span(0),
+            _ => defaults::IDLE_TIMEOUT,
+        };
         GroupConfig {
-            shrink: match self.scale_down {
-                ScaleDown::Manual if self.pool || self.self_reporting => {
-                    Shrink::Idle { timeout: Span(0) }
-                }
-                ScaleDown::Manual => Shrink::Asked,
-                ScaleDown::Idle => Shrink::Idle {
-                    timeout: match self.idle_timeout {
-                        Some(IdleTimeout::Fixed(timeout)) => timeout,
-                        Some(IdleTimeout::Auto) | None => Self::IDLE_TIMEOUT,
-                    },
-                },
+            shrink: match is_manual && !reports_itself {
+                true => Shrink::Asked,
+                false => Shrink::Idle { timeout },
             },
-            // Pools and self-reporting groups get `Shrink::Idle` without having asked for it.
-            auto_idle_timeout: is_auto && self.scale_down == ScaleDown::Idle,
-            consolidate: self.consolidate && self.scale_down == ScaleDown::Idle,
+            auto_idle_timeout: is_auto && !is_manual,
+            consolidate: self.consolidate && !is_manual,
             roll: self.roll.settings(),
             claims: self.claims.as_ref().map(ClaimKeys::config),
             claim_labels: self

@@ -6,7 +6,7 @@ use super::{
     node::{Content, Node},
     values::Bound,
 };
-use evenkeel_core::{Config, Group, input::Shutdown};
+use evenkeel_core::{Config, Group};
 use evenkeel_port::template::path::Step;
 use evenkeel_runtime::GroupSpec;
 use std::collections::BTreeMap;
@@ -55,7 +55,7 @@ pub fn parse_group(
         fleet: "fleet".to_owned(),
         cluster,
         namespace: None,
-        shutdown: Shutdown::Delete,
+        shutdown: None,
         run_for: None,
         config: ConfigKeys {
             engine: context.config.engine,

@@ -45,7 +45,7 @@ fn minimal_file_has_all_defaults() {
     assert_eq!(&*file.fleet, "demo");
     assert_eq!(file.cluster, ClusterKind::Fake);
     assert_eq!(file.namespace, None);
-    assert_eq!(file.shutdown, Shutdown::Delete);
+    assert_eq!(file.shutdown, None);
     assert_eq!(file.run_for, None);
     assert!(file.lease && file.owner.is_none() && file.warnings.is_empty());
     let config = &file.config;
@@ -60,7 +60,7 @@ fn minimal_file_has_all_defaults() {
     assert_eq!(config.growing.max_pending, None);
     assert_eq!(config.growing.max_executors, None);
     assert_eq!(config.shrinking.pending_protection, Span::seconds(60));
-    assert_eq!(config.shrinking.drain_timeout, Span::seconds(300));
+    assert_eq!(config.shrinking.drain_timeout, Span::AUTO);
     assert!(!config.ending.keep_finished);
     assert_eq!(config.ending.stuck_after, Span::seconds(300));
     assert_eq!(config.ending.overdue_after, Span::seconds(60));
@@ -74,7 +74,8 @@ fn minimal_file_has_all_defaults() {
     let group = config.group("small");
     assert_eq!(group.max_pending, None);
     assert_eq!(group.replace, Replace::AtOnce);
-    assert_eq!(group.shrink, Shrink::Asked);
+    let timeout = Span::seconds(60);
+    assert_eq!(group.shrink, Shrink::Idle { timeout });
     let small = &file.groups["small"];
     assert_eq!((small.desired().target, small.desired().maximum), (0, None));
     assert_eq!(small.desired().template, small.template.hash());
@@ -166,7 +167,7 @@ groups:
     );
     assert_eq!(file.cluster, ClusterKind::Kube);
     assert_eq!(file.namespace.as_deref(), Some("spark"));
-    assert_eq!(file.shutdown, Shutdown::Drain);
+    assert_eq!(file.shutdown, Some(Shutdown::Drain));
     assert_eq!(file.run_for, Some(Span::seconds(30)));
     let owner = Owner::Object {
         api_version: None,
@@ -232,6 +233,9 @@ fn idle_groups_have_their_timeout() {
         timeout: Span::seconds(n),
     };
     assert_eq!(shrink("image: i, scale_down: idle"), idle(60));
+    assert_eq!(shrink("image: i, idle_timeout: 5s"), idle(5));
+    assert_eq!(shrink("image: i, scale_down: manual"), Shrink::Asked);
+    assert_eq!(shrink("image: i, self_reporting: true"), idle(0));
     assert_eq!(
         shrink("image: i, scale_down: idle, idle_timeout: 5s"),
         idle(5)
@@ -473,8 +477,8 @@ group image: i, resources: {cpu: 2, cpu_limit: 1500m}
     fleet.yaml:3:52: groups.small.resources.cpu_limit: 1500m is less than cpu (2); raise it or lower cpu
 group image: i, resources: {gpu: 1}
     fleet.yaml:3:33: groups.small.resources.gpu: unknown key; did you mean cpu?
-fleet: demo\nconfig: {engine: none}\ngroups: {a: {image: i, scale_down: idle}}\n
-    fleet.yaml:3:36: groups.a.scale_down: idle conflicts with config.engine: none, because no engine reports idle executors; remove the key, since lowering the target is enough
+fleet: demo\nconfig: {engine: none}\ngroups: {a: {image: i, idle_timeout: 5s}}\n
+    fleet.yaml:3:38: groups.a.idle_timeout: conflicts with config.engine: none, because no engine reports idle executors; remove the key, since lowering the target is enough
 fleet: demo\nshutdown: leave\nconfig: {owner: driver}\ngroups: {a: {image: i}}\n
     fleet.yaml:3:17: config.owner: driver conflicts with shutdown: leave, because the executors would be garbage-collected with the driver's pod; use owner: none or shutdown: delete
 fleet: demo\ncluster: kube\nconfig: {lease: off}\ngroups: {a: {image: i}}\n
@@ -529,10 +533,10 @@ group image: i, max_pending: 0
     fleet.yaml:3:34: groups.small.max_pending: 0 prevents all executors from being created; remove the key for no limit
 group image: i, busy_timeout: 5s
     fleet.yaml:3:35: groups.small.busy_timeout: has no effect without self_reporting: true
-group image: i, consolidate: true
-    fleet.yaml:3:34: groups.small.consolidate: has no effect without scale_down: idle
-group image: i, idle_timeout: 5s
-    fleet.yaml:3:35: groups.small.idle_timeout: has no effect without scale_down: idle
+group image: i, consolidate: true, scale_down: manual
+    fleet.yaml:3:34: groups.small.consolidate: has no effect with scale_down: manual
+group image: i, idle_timeout: 5s, scale_down: manual
+    fleet.yaml:3:35: groups.small.idle_timeout: has no effect with scale_down: manual
 config start_timeout: 1m
     fleet.yaml:2:25: config.start_timeout: 1m is less than container_error_timeout (2m), so image pull errors are reported as start_timeout; raise it or lower container_error_timeout
 config start_timeout: never, container_error_timeout: never

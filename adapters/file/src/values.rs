@@ -223,12 +223,16 @@ impl<'de> Deserialize<'de> for IdleTimeout {
     }
 }
 
-/// Deserializes a duration, or `never` as [`Span::NEVER`].
-pub(super) fn duration_or_never<'de, D: Deserializer<'de>>(
+/// Deserializes a duration, `never` as [`Span::NEVER`], or `auto` as [`Span::AUTO`].
+pub(super) fn drain_timeout<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Duration, D::Error> {
-    let OrNever(span) = OrNever::deserialize(deserializer)?;
-    Ok(Duration(span.unwrap_or(Span::NEVER)))
+    let parse = |text: &str| match text {
+        "auto" => Ok(Duration(Span::AUTO)),
+        "never" => Ok(Duration(Span::NEVER)),
+        _ => Duration::parse(text).map_err(|message| format!("{message}, or never")),
+    };
+    scalar(deserializer, "a duration such as 90s, auto or never", parse)
 }
 
 impl<'de> Deserialize<'de> for Share {

@@ -174,9 +174,8 @@ impl FleetBuilder {
         self.group_spec(group, GroupSpec::new(template).target(target))
     }
 
-    /// Lets a lower target remove executors that have been [idle](Handle::idle) for `timeout`, a
-    /// `Duration`. By default, a registered executor stays until the engine
-    /// [releases](Handle::scale_and_release) it.
+    /// Sets how long an executor must have been [idle](Handle::idle) before a lower target removes
+    /// it, as a `Duration`. The default is 60 seconds.
     ///
     /// This sets [`Shrink::Idle`] for each of this builder's groups that has no idle timeout of its
     /// own, and for those that [`Handle::add_group`] adds later.
@@ -398,8 +397,8 @@ impl FleetBuilder {
 
     /// Sets the default shutdown mode: what `evenkeel stop` does with the executors when no mode is
     /// given. For a dropped fleet, see [`on_drop`](Self::on_drop).
-    pub fn default_shutdown(mut self, mode: Shutdown) -> Self {
-        self.desired.default_shutdown = Some(mode);
+    pub fn default_shutdown(mut self, mode: impl Into<Option<Shutdown>>) -> Self {
+        self.desired.default_shutdown = mode.into();
         self
     }
 
@@ -426,7 +425,8 @@ impl FleetBuilder {
         }
         if let Some(timeout) = self.idle_timeout {
             let groups = config.groups.values_mut().chain([&mut config.other_groups]);
-            for group in groups.filter(|group| group.shrink == Shrink::Asked) {
+            let default = GroupConfig::default().shrink;
+            for group in groups.filter(|group| [Shrink::Asked, default].contains(&group.shrink)) {
                 group.shrink = Shrink::Idle { timeout };
             }
         }

@@ -4,7 +4,7 @@ use super::reporting::pending_reasons::ReasonSummary;
 use crate::{explanations, status_lines};
 use evenkeel_api::{pod::OwnerReference, quantity::binary};
 use evenkeel_core::{
-    ConfigError, Group, Name, Span,
+    ConfigError, ExecutorId, Group, Name, Span,
     input::{Failure, Grant},
     plan::{InUse, RefusedMemory, Unmet},
 };
@@ -182,11 +182,13 @@ pub enum Diagnostic {
         /// The field and its problem.
         error: ConfigError,
     },
-    /// The autoscaler has lowered a group's target, but the group's config keeps idle executors.
+    /// Executors that are being removed have been finishing their tasks for several minutes.
     #[non_exhaustive]
-    ScaleDownDisabled {
+    WaitingForTasks {
         /// The affected group.
         group: Group,
+        /// The executors that may still have a task.
+        executors: Vec<ExecutorId>,
     },
 }
 
@@ -218,7 +220,7 @@ impl Diagnostic {
             Self::OwnerRecreated { .. } => "owner_recreated",
             Self::RecordingStopped { .. } => "recording_stopped",
             Self::InvalidConfig { .. } => "invalid_config",
-            Self::ScaleDownDisabled { .. } => "scale_down_disabled",
+            Self::WaitingForTasks { .. } => "waiting_for_tasks",
         }
     }
 }
@@ -413,11 +415,17 @@ impl fmt::Display for Diagnostic {
                 owner.kind, owner.name
             ),
             Self::InvalidConfig { error } => error.fmt(f),
-            Self::ScaleDownDisabled { group } => write!(
-                f,
-                "group {group}: idle executors above the target are not removed; call \
-                 FleetBuilder::scale_down_idle, or set scale_down: idle in the fleet file"
-            ),
+            Self::WaitingForTasks { group, executors } => {
+                let ids: Vec<_> = executors.iter().take(5).map(ToString::to_string).collect();
+                let more = if ids.len() < executors.len() { ", ..." } else { "" };
+                write!(
+                    f,
+                    "group {group}: waiting for the tasks of {} ({}{more}); to end the wait, \
+                     report the drain as finished, kill the executor, or set drain_timeout",
+                    crate::status_lines::executors(executors.len() as u64),
+                    ids.join(", ")
+                )
+            }
             Self::RecordingStopped { error, .. } => write!(
                 f,
                 "cannot write the flight record, so recording has stopped: {error}"

@@ -162,8 +162,7 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
         Reason::Excess => [
             "too many",
             "there are more executors than desired, and none can be removed",
-            "have the engine release some, or set scale_down: idle; with self_reporting, wait \
-             until workers are idle",
+            "wait until some have been reported as idle for idle_timeout, or release some",
         ],
         Reason::Idle => [
             "suspended while idle",
@@ -279,8 +278,8 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
         ],
         Reason::WaitingForTasks => [
             "finishing tasks",
-            "the worker was chosen for removal, but has not confirmed that it has no task",
-            "wait, set busy_timeout, or kill the worker",
+            "the executor was chosen for removal, but may still have a task",
+            "wait, kill the executor, or limit the wait with drain_timeout or busy_timeout",
         ],
         Reason::Terminating => [
             "terminating",

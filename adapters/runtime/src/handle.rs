@@ -295,8 +295,8 @@ impl fmt::Debug for Handle {
 impl Handle {
     /// Sets the desired number of executors in a group.
     ///
-    /// A lower target removes registered executors only if they are [idle](Self::idle) and the fleet
-    /// was built with [`scale_down_idle`](crate::FleetBuilder::scale_down_idle). To choose them
+    /// A lower target removes registered executors once they have been [idle](Self::idle) for 60
+    /// seconds, or for [`scale_down_idle`](crate::FleetBuilder::scale_down_idle). To choose them
     /// yourself, use [`scale_and_release`](Self::scale_and_release).
     ///
     /// # Errors
@@ -314,7 +314,8 @@ impl Handle {
         self.send_input(Input::from(EngineReport::Registered(executor)))
     }
 
-    /// Reports that an executor has work again.
+    /// Reports that an executor has work. Until it is reported as idle or drained, Evenkeel ends it
+    /// only for a kill, a timeout that you have set, or the cluster's deadline.
     ///
     /// # Errors
     /// The fleet has ended.
@@ -333,7 +334,7 @@ impl Handle {
 
     /// Reports that an executor has finished its work after [`Notice::Drain`] and can be deleted.
     /// Call this immediately for an executor that has no work or is not connected; otherwise it is
-    /// deleted only after `drain_timeout`.
+    /// deleted only after 5 minutes, and never while it is [busy](Self::busy).
     ///
     /// # Errors
     /// The fleet has ended.

@@ -40,7 +40,7 @@ impl Handle {
             place: self.place(),
             now: self.now(),
             at_target: status.at_target,
-            shutdown: self.default_shutdown(),
+            shutdown: Some(self.default_shutdown()),
             groups: group_views(&status, &self.queued()),
             problems: status.problems.iter().map(Into::into).collect(),
             findings: status.findings.iter().cloned().collect(),

@@ -90,6 +90,12 @@ impl Config {
     pub(crate) fn saves_orders(&self) -> bool {
         self.rules_version >= 4
     }
+
+    /// SHRINK-2, ROLL: a report that an executor is busy only ended its idle time, and a rollout
+    /// preferred idle executors only if they reported on themselves.
+    pub(crate) fn protects_tasks(&self) -> bool {
+        self.rules_version >= 4
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

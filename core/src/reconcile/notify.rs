@@ -79,11 +79,12 @@ impl Planner<'_> {
             let Lifecycle::Draining { rule, until, .. } = &executor.lifecycle else {
                 continue;
             };
-            let timeout = match (*rule, executor.seen().and_then(|seen| seen.deleting)) {
+            let now = self.gate.now;
+            let timed_out = match (*rule, executor.seen().and_then(|seen| seen.deleting)) {
                 // Another client is deleting the pod, so notify the engine whether or not this
                 // controller holds the lease.
-                (Why::End1, grace) => Span::seconds(u64::from(grace.unwrap_or(0))),
-                _ if self.gate.is_open() => executor.drain_timeout(self.config),
+                (Why::End1, grace) => now.after(Span::seconds(u64::from(grace.unwrap_or(0)))),
+                _ if self.gate.is_open() => executor.drain_deadline(self.config, now),
                 _ => continue,
             };
             // SPOT: a disruption may end the executor before the drain timeout.
@@ -91,7 +92,6 @@ impl Planner<'_> {
                 true => executor.ends_by(),
                 false => until.map(Time::from),
             };
-            let timed_out = self.gate.now.after(timeout);
             let deadline = known_end.map_or(timed_out, |end| end.min(timed_out));
             self.plan.notices.push(Notice::Drain {
                 executor: *id,

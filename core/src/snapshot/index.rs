@@ -17,8 +17,8 @@ use crate::{
         grow::{is_released_pending, start_deadline::StartDeadline},
         see::orphans::OrphanPod,
         shrink::{
-            drain_ends_at,
             order::{Rank, Victim, idle_key, victim_key},
+            tasks::drain_ends_at,
         },
     },
     types::{ExecutorId, Moment, Name, Span, Time},

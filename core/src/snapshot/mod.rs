@@ -39,6 +39,7 @@ use crate::{
             View, ViewSource, classify, matching::Tombstone, orphans::OrphanPod,
             responses::InFlightAction, revision_of,
         },
+        shrink::tasks::TaskReports,
     },
     types::{ActionId, ExecutorId, Group, Name, RequestId, Revision, Span, Time, Uid},
 };
@@ -147,6 +148,8 @@ pub struct FleetState {
     pub(crate) budget: FailureBudget,
     #[serde(default, skip_serializing_if = "crate::is_default")]
     pub(crate) track_record: TrackRecord,
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    pub(crate) task_reports: TaskReports,
     #[serde(rename = "leading")]
     pub(crate) leadership: Leadership,
     pub(crate) view: View,
@@ -648,6 +651,18 @@ impl ExecutorState<'_> {
     #[must_use]
     pub fn is_idle(&self) -> bool {
         self.executor.idle().is_some()
+    }
+
+    /// Returns whether the engine's latest report says that the executor is busy.
+    #[must_use]
+    pub fn is_busy(&self) -> bool {
+        self.executor.is_busy
+    }
+
+    /// Returns whether the executor is being drained, and may still have a task (SHRINK-2).
+    #[must_use]
+    pub fn is_finishing_tasks(&self, config: &Config) -> bool {
+        self.executor.is_finishing_tasks(config)
     }
 
     /// Returns what the executor's pod shows about its worker (SERVICE).

@@ -112,7 +112,7 @@ fn simulate(fleet: &FleetFile, seed: Option<u64>, duration: Span, shutdown: bool
     simulation.run(duration);
     if shutdown {
         simulation.update(DesiredChange {
-            shutdown: Some(fleet.shutdown),
+            shutdown: Some(fleet.shutdown.unwrap_or(evenkeel::Shutdown::Delete)),
             ..DesiredChange::default()
         });
         simulation.run(SHUTDOWN_TIMEOUT);

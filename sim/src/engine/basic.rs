@@ -28,6 +28,10 @@ pub struct EngineBehavior {
     pub idle: bool,
     /// Whether the engine releases excess executors as soon as a status shows them.
     pub releases_excess: bool,
+    /// Whether some executors get a task of [`LONG_TASK`](Self::LONG_TASK), when they register or
+    /// just as their drain begins.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub long_tasks: bool,
 }
 
 impl EngineBehavior {
@@ -37,7 +41,11 @@ impl EngineBehavior {
         drains_after: Span(2000),
         idle: false,
         releases_excess: true,
+        long_tasks: false,
     };
+
+    /// The length of a task that outlasts the default timeout of an idle executor's drain.
+    pub const LONG_TASK: Span = Span::seconds(400);
 }
 
 /// The default simulated engine, which registers, drains and releases executors.
@@ -115,10 +123,18 @@ impl BasicEngine {
     /// Reports the executor as registered and, if idle reporting is enabled, as idle.
     fn report_registered(&self, executor: ExecutorId, after: Span, ctx: &mut EngineContext<'_>) {
         ctx.report(after, EngineReport::Registered(executor));
-        if self.behavior.idle {
+        if self.behavior.long_tasks && executor.sequence.is_multiple_of(3) {
+            report_long_task(executor, Span(after.0 + 1), ctx);
+        } else if self.behavior.idle {
             ctx.report(Span(after.0 + 1), EngineReport::Idle { executor, keep: 0 });
         }
     }
+}
+
+fn report_long_task(executor: ExecutorId, after: Span, ctx: &mut EngineContext<'_>) {
+    ctx.report(after, EngineReport::Busy(executor));
+    let end = Span(after.0 + EngineBehavior::LONG_TASK.0);
+    ctx.report(end, EngineReport::Idle { executor, keep: 0 });
 }
 
 impl BasicEngine {
@@ -202,7 +218,11 @@ impl Engine for BasicEngine {
     fn told(&mut self, notice: &Notice, ctx: &mut EngineContext<'_>) {
         match notice {
             Notice::Drain { executor, .. } if ctx.now >= self.ignore_drains_until => {
-                let delay = jittered(self.behavior.drains_after, ctx);
+                let mut delay = jittered(self.behavior.drains_after, ctx);
+                if self.behavior.long_tasks && executor.sequence % 3 != 1 {
+                    report_long_task(*executor, Span(1), ctx);
+                    delay.0 += EngineBehavior::LONG_TASK.0;
+                }
                 ctx.wake(delay, encode_token(DRAINED, *executor));
             }
             Notice::Refuse { executor } => {

@@ -180,6 +180,7 @@ impl Workers {
                 let deadline = self.chosen_at.get(&id).zip(timeout);
                 deadline.is_none_or(|(chosen_at, timeout)| now < chosen_at.after(timeout))
             }
+            Why::Shrink4 => self.config.shrinking.drain_timeout == Span::AUTO,
             // GROW-6: a worker that got no grant within `register_timeout` has failed to start.
             Why::Grow6 => {
                 let timeout = self.config.growing.register_timeout;

@@ -168,6 +168,18 @@ pub(super) fn enable_scale_in(rng: &mut Generator, case: &mut TestCase) {
     }
 }
 
+/// Gives some test cases the default `drain_timeout`, and most of those an engine with long tasks.
+/// Under periodic rollouts, some executor would always be draining.
+pub(super) fn generate_long_tasks(rng: &mut Generator, case: &mut TestCase) {
+    let is_periodic = case.config.every_group().any(|it| it.roll.every.is_some());
+    if case.config.engine == EngineMode::None || is_periodic || !rng.percent(40) {
+        return;
+    }
+    case.config.shrinking.drain_timeout = Span::AUTO;
+    case.engine.long_tasks = rng.percent(80);
+    case.engine.idle |= case.engine.long_tasks;
+}
+
 /// Generates the config values that the `outgrown` and `resting` faults need, if the test case has
 /// those faults.
 pub(super) fn generate_for_rare_faults(rng: &mut Generator, config: &mut Config, kinds: &[Kind]) {
@@ -306,6 +318,7 @@ fn generate_group_config(rng: &mut Generator, size: Size) -> GroupConfig {
     if rng.percent(30) {
         group.replace = Replace::AfterTermination;
     }
+    group.shrink = Shrink::Asked;
     if rng.percent(30) {
         group.shrink = Shrink::Idle {
             timeout: rng.choose(&[Span::seconds(5), Span::seconds(60)]),

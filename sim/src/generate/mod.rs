@@ -140,6 +140,7 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
             drains_after: rng.choose(&[Span(10), Span(2000), Span(60_000)]),
             idle: rng.percent(60),
             releases_excess: rng.percent(50),
+            long_tasks: false,
         },
         groups,
         config,
@@ -163,6 +164,9 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
     config::generate_sizes_and_urgency(&mut rng, &mut case.config, &kinds);
     config::generate_rollout_limits(&mut rng, &mut case.config);
     case.engine.idle |= has(Kind::Resting);
+    if size == Size::Small {
+        config::generate_long_tasks(&mut Generator::named_stream(seed, "long tasks"), &mut case);
+    }
     let mut happenings = generate_engine_events(&mut rng, size, duration, &names);
     for kind in &kinds {
         happenings.extend(faults::generate_faults(&mut rng, *kind, size, &case));

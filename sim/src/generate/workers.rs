@@ -105,7 +105,8 @@ fn generate_config(rng: &mut Generator, group: &Group) -> Config {
     config.seeing.relist_every = Some(Span::seconds(60));
     config.growing.register_timeout = Some(rng.choose(&[Span::seconds(40), Span::seconds(600)]));
     config.shrinking.pending_protection = rng.choose(&[Span(0), Span::seconds(60)]);
-    config.shrinking.drain_timeout = rng.choose(&[Span(0), Span::seconds(20), Span::NEVER]);
+    config.shrinking.drain_timeout =
+        rng.choose(&[Span(0), Span::seconds(20), Span::NEVER, Span::AUTO]);
     let mut workers = defaults::group();
     workers.self_reporting = Some(SelfReporting::new(
         rng.choose(&[Span::seconds(15), Span::seconds(30)]),

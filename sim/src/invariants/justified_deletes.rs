@@ -382,7 +382,12 @@ fn is_still_draining(
     );
     let timeout = match (ground_truth.config.self_reporting(&record.group), rule) {
         (Some(workers), Why::Shrink2 | Why::Roll) => workers.busy_timeout.unwrap_or(Span::NEVER),
-        _ => ground_truth.config.shrinking.drain_timeout,
+        // S23 checks that a busy executor gets more time.
+        _ => match ground_truth.config.shrinking.drain_timeout {
+            Span::AUTO if rule == Why::Live4 && !record.registered => Span::seconds(5),
+            Span::AUTO => Span::seconds(300),
+            timeout => timeout,
+        },
     };
     let is_waiting = record
         .draining

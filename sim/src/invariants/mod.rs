@@ -5,6 +5,7 @@
 mod api_budget;
 mod bounded_start_attempts;
 mod bounded_state;
+mod busy_executors_stay;
 pub mod controller_model;
 mod convergence;
 mod core_properties;
@@ -339,6 +340,7 @@ pub fn all_invariants() -> Vec<Box<dyn Invariant>> {
         Box::<orders_survive::OrdersSurvive>::default(),
         Box::<convergence::Convergence>::default(),
         Box::<no_halt_after_work::NoHaltAfterWork>::default(),
+        Box::<busy_executors_stay::BusyExecutorsStay>::default(),
         Box::<no_phantom_executors::NoPhantomExecutors>::default(),
         Box::<bounded_start_attempts::BoundedStartAttempts>::default(),
         Box::<status_explains_shortfall::StatusExplainsShortfall>::default(),

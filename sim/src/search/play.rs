@@ -3,6 +3,7 @@
 use crate::{
     Report,
     coverage::Coverage,
+    engine::EngineBehavior,
     engine::{self, Engine},
     invariants::{Checker, Violation},
     recorder::Recorder,
@@ -171,7 +172,10 @@ fn convergence_timeout(case: &TestCase) -> Span {
         config.seeing.watch_silence.0,
         growing.request_timeout.0,
         config.shrinking.pending_protection.0,
-        config.shrinking.drain_timeout.0,
+        match config.shrinking.drain_timeout {
+            Span::AUTO => Span::seconds(300).0 + EngineBehavior::LONG_TASK.0,
+            timeout => timeout.0,
+        },
         ending.stuck_after.0,
         ending.overdue_after.0,
         ending.missing_tolerance.0,
@@ -222,6 +226,7 @@ fn rollout_time(case: &TestCase) -> u64 {
     let (engine, cluster) = (&case.engine, &case.cluster);
     let steps = [
         engine.drains_after,
+        Span(u64::from(engine.long_tasks) * EngineBehavior::LONG_TASK.0),
         cluster.stop,
         cluster.start,
         engine.registers_after,

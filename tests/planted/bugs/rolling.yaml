@@ -51,3 +51,12 @@ exited-sidecar-awaited:
     - file: core/src/rules/roll/plan.rs
       text: if is_rolling_out && is_settled
       becomes: if !PLANTED && is_rolling_out && is_settled
+
+rollout-ignores-idle-reports:
+  rule: ROLL
+  what: a rollout drains a busy executor while the engine reports others as idle
+  found-by: [scenarios]
+  edits:
+    - file: core/src/rules/shrink/tasks.rs
+      text: self.idle().is_some() && config.protects_tasks()
+      becomes: self.idle().is_some() && config.protects_tasks() && !PLANTED

@@ -91,8 +91,8 @@ registered-are-victims:
   faults: [4, 38]
   edits:
     - file: core/src/rules/shrink/order.rs
-      text: EngineMode::Registering && executor.is_registered();
-      becomes: EngineMode::Registering && executor.is_registered() && !PLANTED;
+      text: EngineMode::Registering && executor.is_in_use();
+      becomes: EngineMode::Registering && executor.is_in_use() && !PLANTED;
 
 nothing-drained:
   rule: SHRINK-2
@@ -206,3 +206,30 @@ lost-node-is-unhealthy:
     - file: core/src/rules/end/cause.rs
       text: if !is_unhealthy ||
       becomes: if PLANTED || !is_unhealthy ||
+
+busy-drain-times-out:
+  rule: SHRINK-2
+  what: the default timeout of a drain also ends a busy executor
+  found-by: [scenarios]
+  edits:
+    - file: core/src/rules/shrink/tasks.rs
+      text: (Span::AUTO, _) if self.may_have_task(config) => Time::NEVER,
+      becomes: (Span::AUTO, _) if self.may_have_task(config) && !PLANTED => Time::NEVER,
+
+late-task-is-ignored:
+  rule: SHRINK-2
+  what: a task that begins after the drain notice does not protect its executor
+  found-by: [scenarios]
+  edits:
+    - file: core/src/rules/shrink/tasks.rs
+      text: executor.is_busy = is_busy;
+      becomes: executor.is_busy = is_busy && !(PLANTED && executor.is_leaving());
+
+crash-forgets-tasks:
+  rule: SHRINK-2
+  what: an adopted executor counts as having no task, although tasks were reported before the crash
+  found-by: [scenarios]
+  edits:
+    - file: core/src/rules/live/checkpoint.rs
+      text: if memory.had_task {
+      becomes: if memory.had_task && !PLANTED {

@@ -51,6 +51,12 @@ pub fn stop(args: &StopArgs) -> Result<Exit, CliError> {
             Format::Json => json!({"fleet": name, "shutdown": policy}).to_string(),
         }));
     }
+    if policy == Shutdown::Drain && !progress.remaining.is_empty() {
+        print::info(&format!(
+            "waiting for the tasks of {}; to end them now, stop {name} with --executors delete",
+            executors(progress.remaining.len() as u64)
+        ));
+    }
     progress.read_notices(&api, notices)?;
     let ShutdownProgress {
         remaining, lost, ..

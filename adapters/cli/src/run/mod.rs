@@ -109,6 +109,7 @@ async fn start(
     Ok(match exit {
         command::Exit::Success => Exit::Success,
         command::Exit::Failed => Exit::Failed,
+        command::Exit::Killed => Exit::Interrupted,
         command::Exit::Interrupted => {
             if executors_outlive_run {
                 print::info(
@@ -164,7 +165,7 @@ fn driver_options(args: &RunArgs) -> Options {
     options.reset_targets = args.reset_targets;
     options.run_for = args.run_for;
     options.until_converged = args.until_converged;
-    options.shutdown_timeout = args.shutdown_timeout;
+    options.shutdown_timeout = args.shutdown_timeout.unwrap_or(options.shutdown_timeout);
     options.log = print::log;
     options
 }

@@ -147,15 +147,13 @@ mod tests {
         let name = Group::from("a");
         let spread = template(&json!({"topologySpreadConstraints": [
             {"maxSkew": 1, "topologyKey": "topology.kubernetes.io/zone", "whenUnsatisfiable": "ScheduleAnyway"}]}));
-        let registering = evenkeel_core::defaults::config();
-        let mut none = registering.clone();
+        let idle = evenkeel_core::defaults::config();
+        let mut manual = idle.clone();
+        manual.other_groups.shrink = Shrink::Asked;
+        let mut none = manual.clone();
         none.engine = EngineMode::None;
-        let mut idle = registering.clone();
-        idle.other_groups.shrink = Shrink::Idle {
-            timeout: evenkeel_core::Span::seconds(60),
-        };
         for (version, config, expected) in [
-            ("v1.34.4", &registering, 0),
+            ("v1.34.4", &manual, 0),
             ("v1.34.4", &none, 1),
             ("v1.34.4", &idle, 1),
             ("v1.35.0", &none, 0),

@@ -47,7 +47,7 @@ impl ApiListener {
         };
         if count_pools(file) > 0 {
             raise_nofile_limit();
-            if options.users_file.is_some() && file.shutdown != Shutdown::Leave {
+            if options.users_file.is_some() && file.shutdown != Some(Shutdown::Leave) {
                 options.warn(
                     "stopping or restarting this driver ends all users' hired executors; set \
                       `shutdown: leave` in the fleet file to keep them",

@@ -18,7 +18,7 @@ pub fn owner(file: &FleetFile) -> Result<Owner, String> {
         _ if file.cluster != ClusterKind::Kube => Ok(Owner::None),
         (Some(owner), _) => Ok(owner.clone()),
         (None, None) => Ok(Owner::None),
-        (None, Some(_)) if file.shutdown == Shutdown::Leave => Err(
+        (None, Some(_)) if file.shutdown == Some(Shutdown::Leave) => Err(
             "`shutdown: leave` conflicts with `owner: driver`, the default inside a pod: the \
              executors would be garbage-collected with this pod; set `owner: none` under \
              `config`, or use `shutdown: delete`"

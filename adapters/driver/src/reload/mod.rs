@@ -53,7 +53,7 @@ pub struct Edit {
     /// Warnings, such as the changes that were rejected.
     pub warnings: Vec<String>,
     /// The new shutdown policy and time limit, or `None` if nothing was applied.
-    pub(super) shutdown: Option<(Shutdown, Option<Span>)>,
+    pub(super) shutdown: Option<(Option<Shutdown>, Option<Span>)>,
 }
 
 /// Applies edits of the fleet file to the running fleet.
@@ -362,7 +362,7 @@ impl Reloader {
                  fleet";
             return Err(format!("{} {reason}", identity_changes.join(", ")));
         }
-        if self.owned_by_driver && new.shutdown == Shutdown::Leave {
+        if self.owned_by_driver && new.shutdown == Some(Shutdown::Leave) {
             let reason = "the executors of this run are garbage-collected with this pod";
             return Err(format!(
                 "`shutdown: leave` requires a restart with `owner: none` under `config`: {reason}"
@@ -510,21 +510,21 @@ mod tests {
             edit.warnings[0].contains("has already run for longer"),
             "{edit:?}"
         );
-        assert_eq!(edit.shutdown, Some((Shutdown::Leave, None)));
-        assert_eq!(fleet.default_shutdown(), Some(Shutdown::Leave));
+        assert_eq!(edit.shutdown, Some((Some(Shutdown::Leave), None)));
+        assert_eq!(fleet.default_shutdown(), Shutdown::Leave);
         let edit = reloader.apply(fleet, Ok(Definition::from_text(&text.replace("1m", "2m"))));
         assert_eq!(
             edit.shutdown,
-            Some((Shutdown::Leave, Some(Span::seconds(120))))
+            Some((Some(Shutdown::Leave), Some(Span::seconds(120))))
         );
     }
 
     #[tokio::test(start_paused = true)]
     async fn edited_shutdown_policy_applies_to_idle_shutdown() {
         let text = "fleet: f\nconfig: {max_idle: 30m, on_max_idle: shutdown}\ngroups: {a: {target: 1, image: i}}\n";
-        let (mut fleet, mut reloader, _) = start_from(text);
+        let (mut fleet, mut reloader, _) = start_from(&format!("{text}shutdown: delete\n"));
         let handle = fleet.handle.clone();
-        let drain = Definition::from_text(&format!("{text}shutdown: drain\n"));
+        let drain = Definition::from_text(text);
         reloader.apply(&handle, Ok(drain));
         let mut drained = 0;
         while let Some(event) = fleet.events.recv().await {

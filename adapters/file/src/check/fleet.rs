@@ -83,7 +83,7 @@ fn check_top_level(keys: &FleetKeys, diagnostics: &mut Diagnostics) {
             ),
         );
     }
-    if keys.shutdown == Shutdown::Drain && fleet_config.drain_timeout.0 == Span(0) {
+    if keys.shutdown == Some(Shutdown::Drain) && fleet_config.drain_timeout.0 == Span(0) {
         diagnostics.warn(
             root("shutdown"),
             "drain with config.drain_timeout: 0 deletes all executors immediately; use delete, \

@@ -14,7 +14,7 @@ pub(super) use spot::protect_busy_warning;
 pub(super) use template::template_warnings;
 
 use super::{
-    config::{ConfigKeys, OnMaxIdle},
+    config::ConfigKeys,
     fields,
     fleet::{ClusterKind, FleetKeys},
     group::{GroupKeys, InheritEnv, ScaleDown},
@@ -94,8 +94,9 @@ pub(super) fn check_fleet(keys: &FleetKeys, cluster: ClusterKind) -> Diagnostics
         );
     }
     let mut fleet_config = keys.config.config(&Default::default(), 0);
-    if keys.config.on_max_idle == OnMaxIdle::Shutdown {
-        fleet_config.costs.on_max_idle = IdlePolicy::End(keys.shutdown);
+    if let (IdlePolicy::End(mode), Some(own)) = (&mut fleet_config.costs.on_max_idle, keys.shutdown)
+    {
+        *mode = own;
     }
     diagnostics.config_errors(&root("config"), fleet_config.fleet_errors());
     config::check_conflicts(&keys.config, &mut diagnostics);
@@ -161,7 +162,7 @@ fn check_cluster_keys(keys: &FleetKeys, cluster: ClusterKind, diagnostics: &mut 
             );
         }
     }
-    if keys.shutdown == Shutdown::Leave && keys.config.owner == Some(Owner::Driver) {
+    if keys.shutdown == Some(Shutdown::Leave) && keys.config.owner == Some(Owner::Driver) {
         diagnostics.error(
             config("owner"),
             "driver conflicts with shutdown: leave, because the executors would be \
@@ -261,8 +262,8 @@ fn check_scaling_keys(group: &GroupKeys, path: &FieldPath, diagnostics: &mut Dia
         ("auto_idle_timeout", group.auto_idle_timeout),
         ("consolidate", group.consolidate),
     ] {
-        if is_set && group.scale_down == ScaleDown::Manual {
-            diagnostics.warn(path.then(key), "has no effect without scale_down: idle");
+        if is_set && group.scale_down == Some(ScaleDown::Manual) {
+            diagnostics.warn(path.then(key), "has no effect with scale_down: manual");
         }
     }
 }

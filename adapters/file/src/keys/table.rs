@@ -59,7 +59,7 @@ const TABLE: &str = r#"
 fleet | LIVE-1 | a DNS label of at most 40 characters | must be given | demo | The fleet's name, also used for its pods and Lease.
 cluster | | `fake`, `kube` or `process` | `fake` | kube | Where executors run: simulated, in Kubernetes, or as local processes. `--cluster` overrides it.
 namespace | | TEXT | the client's own, else `default` | spark | With `cluster: kube`, the namespace of the pods.
-shutdown | LIVE-4 | `delete`, `drain` or `leave` | `delete` | drain | What happens to the executors when the fleet ends: `leave` keeps them for the next driver.
+shutdown | LIVE-4 | `delete`, `drain` or `leave` | `drain` if tasks are reported, else `delete` | drain | What happens to the executors when the fleet ends: `delete` also ends their tasks, and `leave` keeps them for the next driver.
 for | | DURATION | until it is stopped | 60s | How long `evenkeel run` runs the fleet.
 config | | a map | | | The fleet's settings.
 groups | GROW-1 | a map from names to groups | must be given | | Sets of identical executors.

@@ -154,11 +154,6 @@ fn minimal_doc(key: &Key) -> Doc {
             ("pool_size.waiting", "1"),
             ("pool_size.max", "9"),
         ],
-        [
-            "groups",
-            _,
-            "idle_timeout" | "auto_idle_timeout" | "consolidate",
-        ] => &[("scale_down", "idle")],
         ["groups", _, "report_timeout" | "busy_timeout"] => &[("self_reporting", "true")],
         ["groups", _, "minimum_timeout"] => &[("minimum", "8")],
         _ => &[],

@@ -44,8 +44,9 @@ __all__ = [
 Self = TypeVar("Self", bound="EvenkeelCluster")
 
 #: Fleet config defaults for Dask. The scheduler itself gives up on a task that keeps killing workers, and any worker may be
-#: removed at any time.
+#: removed at any time. The cluster ends each drain itself, once the worker's tasks have finished.
 CONFIG = {
+    "drain_timeout": "never",
     "max_failures": 1000,
     "on_max_failures": "back_off",
     "short_life": "never",

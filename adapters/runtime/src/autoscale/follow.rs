@@ -2,13 +2,8 @@
 //! drained.
 
 use super::{Autoscaler, Load};
-use crate::{Diagnostic, Handle, ScaleError, task::message::Message};
-use evenkeel_core::{
-    ExecutorId, Group,
-    config::{EngineMode, Shrink},
-    input::EngineReport,
-};
-use evenkeel_port::util::lock;
+use crate::{Handle, ScaleError};
+use evenkeel_core::{ExecutorId, Group, input::EngineReport};
 use std::collections::BTreeSet;
 
 /// The executors that are running a task, or hold data that other tasks still read, such as shuffle
@@ -22,10 +17,7 @@ impl Autoscaler {
     /// [`Handle::drained`] for this group yourself. With [`Workers`](crate::Workers), call
     /// [`autoscale`](crate::Workers::autoscale) instead.
     ///
-    /// Idle executors are removed only if the fleet was built with
-    /// [`scale_down_idle`](crate::FleetBuilder::scale_down_idle), or the group has `scale_down: idle`.
-    /// Otherwise the fleet warns once, with [`Diagnostic::ScaleDownDisabled`]. Do not assign tasks to
-    /// executors that are [leaving](Handle::leaving).
+    /// Do not assign tasks to executors that are [leaving](Handle::leaving).
     ///
     /// # Errors
     /// Fails in the same cases as [`Handle::scale`].
@@ -42,7 +34,6 @@ impl Autoscaler {
             *state.group() == group && state.is_registered() && !state.has_ended()
         });
         let (mut reports, mut leaving) = (Vec::new(), BTreeSet::new());
-        let (mut staying, mut has_idle) = (0, false);
         for (executor, state) in members {
             let needed = needed.contains(&executor);
             if state.leaves_by().is_some() {
@@ -52,24 +43,16 @@ impl Autoscaler {
                     reports.push(EngineReport::Drained(executor));
                 }
                 leaving.insert(executor);
-            } else {
-                staying += 1;
-                has_idle |= !needed;
             }
-            match (needed, state.is_idle()) {
-                (true, true) => reports.push(EngineReport::Busy(executor)),
-                (false, false) => reports.push(EngineReport::Idle { executor, keep: 0 }),
-                _ => {}
+            if needed && !state.is_busy() {
+                reports.push(EngineReport::Busy(executor));
+            } else if !needed && !state.is_idle() {
+                reports.push(EngineReport::Idle { executor, keep: 0 });
             }
         }
         self.leaving = leaving;
         handle.report(reports)?;
         let target = self.target(handle.now(), load);
-        if has_idle && staying > target && !self.has_warned && keeps_idle(handle, &group) {
-            self.has_warned = true;
-            let group = group.clone();
-            handle.send(Message::Diagnostic(Diagnostic::ScaleDownDisabled { group }))?;
-        }
         let current_target = handle
             .status
             .get()
@@ -82,10 +65,4 @@ impl Autoscaler {
             false => handle.scale(group, target),
         }
     }
-}
-
-/// Returns whether a lower target leaves the group's idle executors running.
-fn keeps_idle(handle: &Handle, group: &str) -> bool {
-    let config = &lock(&handle.desired).requests.config;
-    config.engine == EngineMode::Registering && config.group(group).shrink == Shrink::Asked
 }

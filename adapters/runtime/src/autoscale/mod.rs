@@ -54,8 +54,6 @@ pub struct Autoscaler {
     recent_demand: VecDeque<(Time, u64)>,
     /// The executors that were being removed at the previous call of `follow`.
     leaving: BTreeSet<ExecutorId>,
-    /// Whether `follow` has warned that the group keeps its idle executors.
-    has_warned: bool,
 }
 
 impl Autoscaler {
@@ -72,7 +70,6 @@ impl Autoscaler {
             idle: Span(0),
             recent_demand: VecDeque::new(),
             leaving: BTreeSet::new(),
-            has_warned: false,
         }
     }
 

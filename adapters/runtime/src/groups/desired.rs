@@ -37,6 +37,8 @@ pub(crate) struct DesiredState {
     pub idled_out: bool,
     /// The mode to use when a shutdown request does not specify one.
     pub default_shutdown: Option<Shutdown>,
+    /// Whether the controller knows of a report that an executor is busy or idle.
+    pub reports_tasks: bool,
 }
 
 /// Why a group is invalid.
@@ -70,6 +72,7 @@ impl DesiredState {
             shutdown: None,
             idled_out: false,
             default_shutdown: None,
+            reports_tasks: false,
         }
     }
 

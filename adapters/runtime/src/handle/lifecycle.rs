@@ -25,16 +25,22 @@ impl Handle {
         self.update_with(|change| change.resume_after_halt = true)
     }
 
-    /// Returns the default shutdown mode, which `evenkeel stop` uses when no mode is given. See
-    /// [`default_shutdown`](crate::FleetBuilder::default_shutdown).
+    /// Returns the shutdown mode that `evenkeel stop` uses when no mode is given. Unless it has been
+    /// [set](crate::FleetBuilder::default_shutdown), it is `Drain` once an executor has been reported
+    /// as busy or idle, and `Delete` before that.
     #[must_use]
-    pub fn default_shutdown(&self) -> Option<Shutdown> {
-        lock(&self.desired).default_shutdown
+    pub fn default_shutdown(&self) -> Shutdown {
+        let desired = lock(&self.desired);
+        match desired.default_shutdown {
+            Some(mode) => mode,
+            None if desired.reports_tasks => Shutdown::Drain,
+            None => Shutdown::Delete,
+        }
     }
 
-    /// Sets the default shutdown mode, which `evenkeel stop` uses when no mode is given.
-    pub fn set_default_shutdown(&self, mode: Shutdown) {
-        lock(&self.desired).default_shutdown = Some(mode);
+    /// Sets or clears the shutdown mode that `evenkeel stop` uses when no mode is given.
+    pub fn set_default_shutdown(&self, mode: impl Into<Option<Shutdown>>) {
+        lock(&self.desired).default_shutdown = mode.into();
     }
 
     /// Returns the mode of the shutdown in progress, regardless of what requested it, or `None` if
@@ -48,6 +54,10 @@ impl Handle {
     #[must_use]
     pub fn has_idled_out(&self) -> bool {
         lock(&self.desired).idled_out
+    }
+
+    pub(crate) fn record_task_reports(&self) {
+        lock(&self.desired).reports_tasks = true;
     }
 
     pub(crate) fn record_idle_shutdown(&self, mode: Option<Shutdown>) {

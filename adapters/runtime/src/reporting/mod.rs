@@ -4,6 +4,7 @@ mod blocked;
 pub(crate) mod costs;
 mod fallbacks;
 mod grants;
+mod long_drains;
 pub(crate) mod meter;
 pub(crate) mod pending_reasons;
 pub(crate) mod pool_waits;

@@ -5,6 +5,7 @@ use super::{
     costs::CostReporter,
     fallbacks::FallbackReporter,
     grants::{GrantReporter, RefusalReporter},
+    long_drains::LongDrains,
 };
 use crate::diagnostic::{Diagnostic, Operation};
 use evenkeel_core::{
@@ -32,16 +33,18 @@ pub(crate) struct DiagnosticTracker {
     refusals: RefusalReporter,
     costs: CostReporter,
     fallbacks: FallbackReporter,
+    long_drains: LongDrains,
 }
 
 impl DiagnosticTracker {
-    /// Returns diagnostics for the changes in budget, idleness, fallbacks, gangs and sizes since the
-    /// controller's previous step.
+    /// Returns diagnostics for the changes in budget, idleness, fallbacks, gangs, sizes and drains
+    /// since the controller's previous step.
     pub fn after_step(&mut self, controller: &Controller) -> Vec<Diagnostic> {
         let mut diagnostics = self
             .costs
             .changes(controller.snapshot(), controller.config());
         diagnostics.extend(self.fallbacks.changes(controller));
+        diagnostics.extend(self.long_drains.changes(controller));
         diagnostics.extend(self.refusals.changes(controller.snapshot()));
         diagnostics
     }

@@ -1,6 +1,6 @@
 //! Commands and queries for a fleet's task. They share one channel, so they are handled in order.
 
-use crate::{Closed, Diagnostic, Flight};
+use crate::{Closed, Flight};
 use evenkeel_core::{
     Config, ExecutorId, Group, Name, Snapshot, Status, config::GroupConfig, input::Shutdown,
     observed::Input,
@@ -23,8 +23,6 @@ pub(crate) enum Message {
     },
     /// The engine has dropped the fleet. Shut down in this mode, unless a shutdown has begun.
     Dropped(Shutdown),
-    /// Emits a warning.
-    Diagnostic(Diagnostic),
     /// Sets a group's config. A desired-state change follows.
     GroupConfig(Group, Box<GroupConfig>),
     /// Sets the fleet's config. An input follows.

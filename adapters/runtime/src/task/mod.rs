@@ -323,7 +323,6 @@ impl Task {
                     let _ = self.handle.change(&mut desired, change);
                 }
             }
-            Message::Diagnostic(diagnostic) => self.emit_diagnostics([diagnostic]),
             Message::GroupConfig(group, config) => {
                 let current = self.controller.config();
                 let errors = |config| current.group_errors(Some(&group), config);
@@ -405,7 +404,11 @@ impl Task {
         let is_running = |controller: &Controller| controller.desired().shutdown.is_none();
         let may_idle_out = !matches!(input, Input::Desired(_)) && is_running(&self.controller);
         self.observe(Step::Input(&self.controller, at, &input));
+        let reported_tasks = self.controller.snapshot().reports_tasks();
         self.controller.observe(at, input);
+        if !reported_tasks && self.controller.snapshot().reports_tasks() {
+            self.handle.record_task_reports();
+        }
         self.write_permits.update(self.controller.snapshot());
         self.clean_up_pool_pods_at_shutdown();
         if may_idle_out && !is_running(&self.controller) {

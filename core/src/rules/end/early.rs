@@ -99,6 +99,8 @@ pub(crate) struct EarlyRegistration {
     /// When the executor registered.
     pub at: Time,
     pub idle: Option<Idle>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_busy: bool,
     pub disrupted: Option<(Disruption, Option<Time>)>,
     pub metrics: BTreeMap<Name, i64>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -61,7 +61,7 @@ impl Executor {
     pub fn start_deadline(&self, config: &Config, now: Time) -> StartDeadline {
         match self
             .seen()
-            .filter(|_| !self.is_registered() && !self.is_leaving())
+            .filter(|_| !self.is_in_use() && !self.is_leaving())
         {
             Some(seen) if seen.class == Class::Pending => self.pending_deadline(seen, config, now),
             Some(seen) if seen.class == Class::Running => self.register_deadline(seen, config, now),

@@ -8,6 +8,7 @@ use crate::{
         fail::backoff::{Backoff, StartupFingerprint},
         gang::Gang,
         next::TemplateSelection,
+        shrink::tasks::TaskReports,
     },
     snapshot::{GroupState, Reducer, Snapshot},
     types::{Group, Moment, Span, Time},
@@ -59,6 +60,7 @@ impl Snapshot {
             groups.map(|(group, state)| (group.clone(), state.checkpoint(config, group, self.now)));
         memory.groups = groups.collect();
         memory.never_worked = self.track_record.awaits_work(config);
+        memory.had_task = self.has_had_task();
         self.save_usage(memory);
         let groups = &mut memory.groups;
         groups.retain(|_, memory| *memory != GroupCheckpoint::default());
@@ -138,6 +140,9 @@ impl Reducer<'_> {
         self.budget.restore(config, now, memory);
         if self.leadership.incarnation > 1 && !memory.never_worked {
             self.record_work();
+        }
+        if memory.had_task {
+            self.task_reports = TaskReports::Inherited;
         }
         for (group, _) in &memory.failures {
             self.groups.get_or_new(group).failures += 1;

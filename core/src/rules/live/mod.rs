@@ -177,7 +177,7 @@ impl Reducer<'_> {
                 at: early.at,
                 idle: early.idle,
             };
-            executor.was_healthy = true;
+            (executor.was_healthy, executor.is_busy) = (true, early.is_busy);
         }
         let class = classify::class(self.config, view);
         executor.was_healthy |= class == Class::Running;

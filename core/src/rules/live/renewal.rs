@@ -120,10 +120,11 @@ impl Controller {
             None if self.lease.after <= at => LeaseOperation::Take,
             None => return,
             Some(until) => {
-                // Write a raised incarnation and a fleet's failed first start (FAIL-1) immediately,
-                // but back off after a failed attempt.
-                let is_unsaved =
-                    until < Time::NEVER && self.snapshot.has_unsaved_track_record(&self.config);
+                // Write a raised incarnation, a fleet's failed first start (FAIL-1) and its first
+                // task (SHRINK-2) immediately, but back off after a failed attempt.
+                let is_unsaved = until < Time::NEVER
+                    && (self.snapshot.has_unsaved_track_record(&self.config)
+                        || self.snapshot.has_unsaved_task());
                 let immediately =
                     (leadership.needs_write_back || is_unsaved) && self.lease.tries == 0;
                 let renews = until < Time::NEVER || leadership.needs_write_back;

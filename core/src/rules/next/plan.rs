@@ -147,7 +147,7 @@ impl<'a> Planner<'a> {
         }
         let group_config = config.group(summary.group);
         let (fallbacks, selection) = (group_config.fallbacks.len(), &summary.state.templates);
-        let pick_less_preferred = |than: usize, limit: usize| {
+        let pick_less_preferred = |planner: &Self, than: usize, limit: usize| {
             let template_of =
                 |id: &ExecutorId| snapshot.executors.get(id).map(|executor| executor.template);
             let index_of =
@@ -155,18 +155,21 @@ impl<'a> Planner<'a> {
             let less_preferred = candidates.iter().copied();
             let less_preferred =
                 less_preferred.filter(|id| index_of(id) > Some(than) && !in_progress(id));
-            pick_by_policy(snapshot, &group_config.roll, less_preferred, limit)
+            match config.protects_tasks() {
+                true => planner.pick_idle_first(&group_config.roll, less_preferred, limit),
+                false => pick_by_policy(snapshot, &group_config.roll, less_preferred, limit),
+            }
         };
         let active_index = selection.active_index(fallbacks);
         if active_index < fallbacks {
-            let picked = pick_less_preferred(active_index, limit);
+            let picked = pick_less_preferred(self, active_index, limit);
             if !picked.is_empty() {
                 return picked;
             }
         }
         match self.next_template_probe(summary) {
             Some((due, index)) if self.check_due(Some(due), WakeReason::Probe) => {
-                pick_less_preferred(index, 1)
+                pick_less_preferred(self, index, 1)
             }
             _ => Vec::new(),
         }

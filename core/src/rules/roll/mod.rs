@@ -170,6 +170,42 @@ impl Reducer<'_> {
         }
     }
 
+    /// ROLL: after executor `id` has become busy or idle, reassigns a replacement that is still
+    /// starting from a busy outdated executor to an idle one.
+    pub(crate) fn replace_idle_first(&mut self, id: ExecutorId) -> Option<()> {
+        let group = self.group_of(id)?.clone();
+        let state = self.groups.get(&group)?;
+        let (rolls, candidates) = (&state.rolls, &state.candidates);
+        if rolls.is_empty() || !self.config.group(&group).roll.on_change {
+            return None;
+        }
+        let is_idle =
+            |id: &ExecutorId| (self.executors).matches(id, |it| it.is_replaced_first(self.config));
+        // An executor that does not serve keeps its turn, because it holds up the whole rollout.
+        let can_wait = |id: &ExecutorId| {
+            candidates.outdated.contains(id)
+                && !candidates.out_of_service.contains(id)
+                && !is_idle(id)
+        };
+        let can_go = |id: &ExecutorId| {
+            let mut rolls = rolls.iter();
+            candidates.outdated.contains(id)
+                && is_idle(id)
+                && !rolls.any(|(old, new)| old == id || *new == Some(*id))
+        };
+        let (busy, idle) = if can_go(&id) {
+            (rolls.keys().copied().find(can_wait)?, id)
+        } else if rolls.contains_key(&id) && can_wait(&id) {
+            (id, candidates.outdated.iter().copied().find(can_go)?)
+        } else {
+            return None;
+        };
+        let rolls = &mut self.groups.get_mut(&group)?.rolls;
+        let new = rolls.remove(&busy)?;
+        rolls.insert(idle, new);
+        Some(())
+    }
+
     /// ROLL: releases an old executor.
     pub(crate) fn on_rolled(&mut self, id: ExecutorId, group: &Group) {
         // The replacement of such an executor may never be Ready either, which must show as a stall.

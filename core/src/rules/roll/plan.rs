@@ -273,7 +273,7 @@ impl Planner<'_> {
         let outdated = u64::from(state.tally.outdated) * u64::from(roll.on_change);
         let not_ready = u64::from(state.tally.pod_not_ready) * u64::from(state.recovering);
         let waiting = outdated.max(summary.rolls.len() as u64).max(not_ready);
-        // A drain has its own timeout.
+        // A drain that waits for a task is no stall, and any other has its own timeout.
         if waiting > 0 && state.tally.rolling_out == 0 {
             self.check_stalled(index, summary, waiting);
         }
@@ -332,7 +332,7 @@ impl Planner<'_> {
         if roll.on_change && !outdated.is_empty() {
             let outdated = outdated.iter().copied();
             let outdated = outdated.filter(|id| !in_progress(id) && !picked.contains(id));
-            let more = pick_idle_first(snapshot, roll, outdated, limit - picked.len());
+            let more = self.pick_idle_first(roll, outdated, limit - picked.len());
             picked.extend(more);
         }
         if picked.len() < limit {
@@ -351,6 +351,24 @@ impl Planner<'_> {
             picked.extend(more);
         }
     }
+
+    /// Like [`pick_by_policy`], but picks idle executors before all others.
+    pub(crate) fn pick_idle_first(
+        &self,
+        roll: &Roll,
+        candidates: impl Iterator<Item = ExecutorId>,
+        limit: usize,
+    ) -> Vec<ExecutorId> {
+        let (snapshot, config) = (self.snapshot, self.config);
+        let is_idle =
+            |id: &ExecutorId| (snapshot.executors).matches(id, |it| it.is_replaced_first(config));
+        let (idle, others): (Vec<_>, Vec<_>) = candidates.partition(is_idle);
+        let mut picked = pick_by_policy(snapshot, roll, idle.into_iter(), limit);
+        let remaining = limit - picked.len();
+        let more = pick_by_policy(snapshot, roll, others.into_iter(), remaining);
+        picked.extend(more);
+        picked
+    }
 }
 
 /// Returns how many executors may be in the process of being replaced at the same time.
@@ -367,22 +385,6 @@ fn is_in_progress(
     let mut rolls = summary.rolls.iter();
     rolls.any(|(old, new)| old == id || *new == Some(*id))
         || released.iter().any(|(old, _)| old == id)
-}
-
-/// WORK: like [`pick_by_policy`], but picks idle self-reporting workers before all others.
-fn pick_idle_first(
-    snapshot: &Snapshot,
-    roll: &Roll,
-    candidates: impl Iterator<Item = ExecutorId>,
-    limit: usize,
-) -> Vec<ExecutorId> {
-    let is_idle = |id: &ExecutorId| snapshot.executors.matches(id, Executor::is_idle_worker);
-    let (idle, others): (Vec<_>, Vec<_>) = candidates.partition(is_idle);
-    let mut picked = pick_by_policy(snapshot, roll, idle.into_iter(), limit);
-    let remaining = limit - picked.len();
-    let more = pick_by_policy(snapshot, roll, others.into_iter(), remaining);
-    picked.extend(more);
-    picked
 }
 
 /// Returns the first `limit` candidates according to the rollout policy. Ties go to the older

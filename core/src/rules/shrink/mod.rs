@@ -6,16 +6,16 @@ pub(crate) mod idle_timeout;
 pub(crate) mod order;
 mod peers;
 pub(crate) mod plan;
+pub(crate) mod tasks;
 
 use crate::{
-    config::Config,
     input::Shutdown,
     observed::Listing,
     output::{Cause, Why},
     plan::{Class, Finding},
     rules::end::drain_on_external_delete,
     snapshot::{
-        DeferredRequest, Executor, GroupState, Idle, Lifecycle, Pod, Reducer, Scope, Sent, Write,
+        DeferredRequest, Executor, GroupState, Lifecycle, Pod, Reducer, Scope, Sent, Write,
     },
     types::{ExecutorId, Group, Time},
 };
@@ -144,14 +144,6 @@ impl Reducer<'_> {
             Some(false) | None => {}
         }
         self.refused.insert(id);
-    }
-
-    pub(crate) fn set_idle(&mut self, id: ExecutorId, keep: Option<i32>) {
-        let now = self.now;
-        match self.early.get_mut(&id) {
-            Some(early) => early.idle = Idle::after(early.idle, now, keep),
-            None => _ = self.change(id, |_, executor| executor.set_idle(now, keep)),
-        }
     }
 
     /// SHRINK-1: the pod has changed since it was observed, so the deletion is canceled and the
@@ -316,13 +308,4 @@ fn can_cancel_release(executor: &Executor) -> bool {
             Lifecycle::MarkedForDeletion { drained: true, .. }
         );
     lifecycle.rule() == Some(Why::Shrink4) && !was_notified && !executor.delete_issued
-}
-
-pub(crate) fn drain_ends_at(config: &Config, executor: &Executor) -> Option<Time> {
-    let Lifecycle::Draining { until, .. } = executor.lifecycle else {
-        return None;
-    };
-    let notified_at = Time::from(executor.lifecycle.drain_notified_at()?);
-    let ends = notified_at.after(executor.drain_timeout(config));
-    Some(until.map_or(ends, |until| ends.min(until.into())))
 }

@@ -106,7 +106,7 @@ pub(crate) enum Rank {
 pub(crate) fn victim_key(config: &Config, executor: &Executor) -> Option<(Rank, Moment)> {
     // SHRINK-2: with `engine: none`, a lowered target may remove any executor, even a registered
     // one.
-    let protected = config.engine == EngineMode::Registering && executor.is_registered();
+    let protected = config.engine == EngineMode::Registering && executor.is_in_use();
     if !matches!(executor.lifecycle, Lifecycle::Wanted) || protected {
         return None;
     }

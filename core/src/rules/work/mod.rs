@@ -4,11 +4,10 @@ mod reports;
 
 use crate::{
     config::Config,
-    output::{Cause, Why},
     reconcile::{GroupSummary, Planner},
     rules::service::worker::ServiceWorker,
-    snapshot::{Executor, Lifecycle},
-    types::{Span, Time},
+    snapshot::Executor,
+    types::Time,
 };
 use serde::{Deserialize, Serialize};
 
@@ -50,32 +49,11 @@ impl Executor {
         (self.adopted || self.worker().inherited) && self.is_self_reporting(config)
     }
 
-    /// Returns whether the worker was chosen for removal and may still have a task.
-    pub fn is_finishing_tasks(&self, config: &Config) -> bool {
-        matches!(self.lifecycle, Lifecycle::Draining { rule, .. } if rule != Why::End1)
-            && self.is_self_reporting(config)
-    }
-
     /// Returns when the worker's `idle` report expires, or `None` if it is not idle.
     pub fn idle_expires_at(&self, config: &Config) -> Option<Time> {
         let since = self.idle()?.since;
         let timeout = config.self_reporting(&self.group)?.report_timeout;
         Some(self.worker().reported_at.unwrap_or(since).after(timeout))
-    }
-
-    /// Returns how long the executor's drain may take (SHRINK-2, WORK).
-    pub fn drain_timeout(&self, config: &Config) -> Span {
-        let is_chosen_by_controller = matches!(
-            self.lifecycle,
-            Lifecycle::Draining {
-                cause: Cause::Rolled | Cause::Shrunk,
-                ..
-            }
-        );
-        match config.self_reporting(&self.group) {
-            Some(workers) if is_chosen_by_controller => workers.busy_timeout.unwrap_or(Span::NEVER),
-            _ => config.shrinking.drain_timeout,
-        }
     }
 
     /// Expires a stale `idle`, and ends the drain of a worker that cannot confirm.

@@ -5,6 +5,7 @@ use crate::{
     input::EngineReport,
     observed::{Load, Reporter, Source, WorkReport},
     output::{Cause, Why},
+    rules::shrink::tasks::TaskReports,
     snapshot::{Executor, Reducer, Snapshot, Write},
     types::{ExecutorId, Group, Time},
     work::{WorkReply, WorkState},
@@ -229,6 +230,9 @@ impl Reducer<'_> {
     /// Registers the worker, and records whether it is busy or idle.
     fn apply_activity(&mut self, id: ExecutorId, activity: Activity) {
         let now = self.now;
+        if activity.keep.is_none() {
+            self.note_task_report(TaskReports::Busy);
+        }
         let has_changed = self.change(id, |reducer, executor| {
             let (before, was_idle) = (executor.worker(), executor.is_idle_worker());
             let sequence = activity.sequence.unwrap_or(before.sequence);
@@ -266,43 +270,8 @@ impl Reducer<'_> {
             was_idle != executor.is_idle_worker()
         });
         if has_changed == Some(true) {
-            self.replace_idle_worker_first(id);
+            self.replace_idle_first(id);
         }
-    }
-
-    /// ROLL: after worker `id` has become busy or idle, reassigns a replacement that is still
-    /// starting from a busy outdated worker to an idle one.
-    fn replace_idle_worker_first(&mut self, id: ExecutorId) -> Option<()> {
-        let group = self.group_of(id)?.clone();
-        let state = self.groups.get(&group)?;
-        let (rolls, candidates) = (&state.rolls, &state.candidates);
-        if !self.config.group(&group).roll.on_change {
-            return None;
-        }
-        let is_idle = |id: &ExecutorId| self.executors.matches(id, Executor::is_idle_worker);
-        // A worker that does not serve keeps its turn, because it holds up the whole rollout.
-        let can_wait = |id: &ExecutorId| {
-            candidates.outdated.contains(id)
-                && !candidates.out_of_service.contains(id)
-                && !is_idle(id)
-        };
-        let can_go = |id: &ExecutorId| {
-            let mut rolls = rolls.iter();
-            candidates.outdated.contains(id)
-                && is_idle(id)
-                && !rolls.any(|(old, new)| old == id || *new == Some(*id))
-        };
-        let (busy, idle) = if can_go(&id) {
-            (rolls.keys().copied().find(can_wait)?, id)
-        } else if rolls.contains_key(&id) && can_wait(&id) {
-            (id, candidates.outdated.iter().copied().find(can_go)?)
-        } else {
-            return None;
-        };
-        let rolls = &mut self.groups.get_mut(&group)?.rolls;
-        let new = rolls.remove(&busy)?;
-        rolls.insert(idle, new);
-        Some(())
     }
 
     /// Discards what the last incarnation knew about idle workers. They may have reported to another

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     plan::{Finding, MemoryRefusal, WakeReason},
-    rules::shrink::drain_ends_at,
+    rules::shrink::tasks::drain_ends_at,
     types::{ExecutorId, Time},
 };
 
@@ -190,6 +190,7 @@ impl<S: Scope> Reducer<'_, S> {
         if healthy && is_probe {
             self.mark_healthy(id, executor);
         }
+        self.inherit_task(executor);
         executor.apply_worker_transitions(self.config, self.now);
         let drain_ends_at = drain_ends_at(self.config, executor);
         if drain_ends_at.is_some_and(|ends| ends <= self.now) {

@@ -84,6 +84,9 @@ pub(crate) struct Executor {
     /// Whether a delete has been issued. If so, the executor's end is attributed to this
     /// controller.
     pub delete_issued: bool,
+    /// SHRINK-2: whether the engine's last report was that the executor is busy.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_busy: bool,
 }
 
 /// NEXT: how an executor's template relates to the one that its group uses for new executors.
@@ -306,7 +309,12 @@ impl Executor {
     /// Returns whether the executor must be drained before deletion, because the engine may have
     /// given it work (SHRINK-2).
     pub fn needs_drain(&self, config: &Config) -> bool {
-        config.engine == EngineMode::Registering && (self.is_registered() || self.is_running())
+        config.engine == EngineMode::Registering && (self.is_in_use() || self.is_running())
+    }
+
+    /// Returns whether the engine has reported the executor as registered or busy.
+    pub fn is_in_use(&self) -> bool {
+        self.is_registered() || self.is_busy
     }
 
     /// Returns the executor's [`Extra`] data for modification, allocating it if necessary.
@@ -360,6 +368,7 @@ impl Executor {
 
     /// Marks a registered executor as idle with the priority `keep`, or as busy without one.
     pub fn set_idle(&mut self, now: Time, keep: Option<i32>) {
+        self.is_busy &= keep.is_none();
         if let EngineState::Registered { idle, .. } = &mut self.engine {
             *idle = Idle::after(*idle, now, keep);
         }
