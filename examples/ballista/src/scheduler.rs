@@ -14,8 +14,8 @@ use ballista_scheduler::{
 };
 use datafusion_proto::protobuf::{LogicalPlanNode, PhysicalPlanNode};
 use evenkeel::{
-    Autoscaler, Cluster, Config, Event, ExecutorId, Fleet, KubeCluster, KubeOptions, Load, Needed,
-    Notice, PodTemplate, ProcessCluster, Shutdown, api::labels,
+    Autoscaler, Cluster, Event, ExecutorId, Fleet, KubeCluster, KubeOptions, Load, Needed, Notice,
+    PodTemplate, ProcessCluster, Shutdown, api::labels,
 };
 use serde_json::json;
 use std::{net::SocketAddr, path::Path, sync::Arc, time::Duration};
@@ -54,11 +54,7 @@ pub(crate) async fn run(
         "metadata": {"annotations": {labels::OWN_FOLDER: "true"}},
         "spec": {"containers": [container]},
     }))?;
-    let mut config = Config::default();
-    // A draining executor stays for as long as other executors need its files.
-    config.shrinking.drain_timeout = Duration::from_secs(3600).into();
     let (fleet, mut events, ended) = Fleet::builder(FLEET)
-        .config(config)
         .group(EXECUTORS, 0, template)
         .scale_down_idle(IDLE)
         .on_drop(Shutdown::Delete)
