@@ -96,6 +96,11 @@ impl Config {
     pub(crate) fn protects_tasks(&self) -> bool {
         self.rules_version >= 4
     }
+
+    /// CLAIM, POOL: a pool reused its claims like any other group.
+    pub(crate) fn separates_pool_claims(&self) -> bool {
+        self.rules_version >= 4
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

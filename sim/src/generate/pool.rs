@@ -1,7 +1,7 @@
 //! Generates test cases for pools. They have few executors and last 30 seconds, so that a search
 //! can run many of them.
 
-use super::{Generator, Size, faults, generate_cluster};
+use super::{Generator, Size, faults, generate_claims, generate_cluster};
 use crate::{
     engine::EngineBehavior,
     test_case::{Event, GroupSpec, Happening, Kind, SpecChange, TestCase},
@@ -39,6 +39,8 @@ pub(super) fn test_case(seed: u64) -> TestCase {
     let mut pool = defaults::group();
     pool.pool = true;
     pool.shrink = Shrink::Idle { timeout: Span(0) };
+    let mut storage = Generator::named_stream(seed, "a pool's claims");
+    pool.claims = storage.percent(25).then(|| generate_claims(&mut storage));
     let group: Group = "a".into();
     config.groups.insert(group.clone(), pool);
     let spec = GroupSpec {

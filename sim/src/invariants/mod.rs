@@ -28,6 +28,7 @@ mod one_open_write;
 mod orders_survive;
 mod paced_creates;
 mod pending_limit;
+mod private_pool_claims;
 pub mod properties;
 mod rollout_availability;
 mod serving_executors_stay;
@@ -329,6 +330,7 @@ pub fn all_invariants() -> Vec<Box<dyn Invariant>> {
         Box::<pending_limit::PendingLimit>::default(),
         Box::<labels_and_owner::LabelsAndOwner>::default(),
         Box::<exclusive_claims::ExclusiveClaims>::default(),
+        Box::<private_pool_claims::PrivatePoolClaims>::default(),
         Box::<bounded_state::BoundedState>::default(),
         Box::<monotonic_view::MonotonicView>::default(),
         Box::<memory_after_oom::MemoryAfterOom>::default(),

@@ -6,8 +6,8 @@ no-claim-again:
   found-by: [scenarios]
   edits:
     - file: core/src/rules/claim/plan.rs
-      text: group_claims.filter(|(_, claim)| claim.fits(claim_config))
-      becomes: group_claims.filter(|(_, claim)| claim.fits(claim_config) && !PLANTED)
+      text: group_claims.filter(|(_, claim)| claim.fits(claim_config, reuse))
+      becomes: group_claims.filter(|(_, claim)| claim.fits(claim_config, reuse) && !PLANTED)
 
 unusable-claims-kept:
   rule: CLAIM

@@ -85,6 +85,7 @@ fn test_cases(bug: &Bug, count: u64) -> impl Iterator<Item = TestCase> {
         (Some(bugs::Mix::ScaleIn), _) => Mix::ScaleIn,
         // Only its own fault mix has self-reporting workers.
         (None, "WORK" | "SERVICE" | "MOVE") => Mix::Workers,
+        (None, "POOL") => Mix::Pool,
         (None, _) => Mix::Swarm,
     };
     (0..count).map(move |seed| {

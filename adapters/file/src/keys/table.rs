@@ -82,7 +82,7 @@ groups.NAME | GROW-1 | a map | must be given | | A group. Its name has up to 63 
 groups.NAME.claims.size | CLAIM | a quantity above 0: `10Gi` | must be given | 10Gi | Storage size.
 groups.NAME.claims.storage_class | CLAIM | TEXT | the cluster's default | fast | Storage class.
 groups.NAME.claims.mount_path | CLAIM | an absolute path | `/data` | /var/spill | Mount path in the main container.
-groups.NAME.claims.reuse | CLAIM | SWITCH | `true` | false | Whether a free claim is reused instead of deleted.
+groups.NAME.claims.reuse | CLAIM | SWITCH | `true` | false | Whether a free claim is reused instead of deleted. A pool never reuses one.
 groups.NAME.claims.wait | CLAIM | SWITCH | `false` | true | Whether executors wait for a free claim once claims reach the target.
 groups.NAME.claims.keep_unusable | CLAIM | SWITCH | `false` | true | Whether free claims that are too small or of another class are kept.
 groups.NAME.claims.labels | CLAIM | a map from names to text | none | {team: data} | Labels for new claims.

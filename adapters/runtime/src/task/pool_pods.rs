@@ -147,7 +147,7 @@ impl Task {
         let state = self.controller.snapshot().executor(*executor);
         let is_retained = state.is_some_and(|state| {
             let config = self.controller.config().group(state.group());
-            // A finished pod keeps its claim in use, which the next executor may need.
+            // A finished pod would keep its claim, with the user's files, from being deleted.
             config.pool
                 && config.claims.is_none()
                 && state.has_ended()

@@ -3,7 +3,10 @@
 pub(crate) mod plan;
 mod updates;
 
-use crate::types::{ActionId, Group, Moment, Name, Time};
+use crate::{
+    config::Config,
+    types::{ActionId, Group, Moment, Name, Time},
+};
 use im::{OrdMap, OrdSet};
 use serde::{Deserialize, Serialize};
 
@@ -91,15 +94,25 @@ pub(crate) enum ClaimPhase {
 /// Number of suspect claims that is always tolerated, however few claims the group has.
 const TOLERATED_SUSPECT_CLAIMS: usize = 3;
 
+impl Config {
+    /// Returns whether a used claim of the group may go to another executor. A pool's never does,
+    /// because it may have the files of a user (POOL).
+    pub(crate) fn reuses_claims(&self, group: &Group) -> bool {
+        let group = self.group(group);
+        let is_private = group.pool && self.separates_pool_claims();
+        !is_private && group.claims.as_ref().is_some_and(|claims| claims.reuse)
+    }
+}
+
 impl Claims {
     /// Returns the number of the group's claims that exist or are being created, and are usable
     /// under `config`.
-    pub fn count_usable(&self, group: &Group, config: &crate::config::Claims) -> u64 {
+    pub fn count_usable(&self, group: &Group, config: &crate::config::Claims, reuse: bool) -> u64 {
         let avoids_suspect = self.avoids_suspect(group, config);
         let group_claims = self.all.values().filter(|claim| claim.group == *group);
         group_claims
             .filter(|claim| {
-                claim.fits(config) && !(avoids_suspect && claim.suspect_since.is_some())
+                claim.fits(config, reuse) && !(avoids_suspect && claim.suspect_since.is_some())
             })
             .count() as u64
     }
@@ -143,14 +156,14 @@ impl Claims {
 
 impl Claim {
     /// Returns whether a new executor can use the claim under `config`: it has the right class, is
-    /// large enough, is not being deleted, and is unused or reusable.
-    pub fn fits(&self, config: &crate::config::Claims) -> bool {
+    /// large enough, is not being deleted, and is unused unless the group may `reuse` it.
+    pub fn fits(&self, config: &crate::config::Claims, reuse: bool) -> bool {
         let deleting = self.deleting
             || matches!(
                 self.phase,
                 ClaimPhase::Deleting { .. } | ClaimPhase::RetryDelete { .. }
             );
-        self.matches(config) && !deleting && (config.reuse || !self.used)
+        self.matches(config) && !deleting && (reuse || !self.used)
     }
 
     /// Returns whether the claim has the class and at least the size that `config` asks for.

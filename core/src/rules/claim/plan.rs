@@ -31,7 +31,8 @@ impl ClaimSupply {
         let claims = &snapshot.claims;
         let group_claims = claims.free_of(group);
         let group_claims = group_claims.filter_map(|name| Some((name, claims.all.get(name)?)));
-        let mut group_claims = group_claims.filter(|(_, claim)| claim.fits(claim_config));
+        let reuse = config.reuses_claims(group);
+        let mut group_claims = group_claims.filter(|(_, claim)| claim.fits(claim_config, reuse));
         let (mut free, mut unschedulable, mut suspect) = (Vec::new(), Vec::new(), Vec::new());
         while free.len() <= limit
             && let Some((name, claim)) = group_claims.next()
@@ -88,9 +89,8 @@ impl Planner<'_> {
         let mut count = waiting.saturating_sub(claims.count_creating(group));
         if claim_config.wait && count > 0 {
             // With `wait`, a group gets no more claims than its target.
-            let headroom = summary
-                .surge_target()
-                .saturating_sub(claims.count_usable(group, claim_config));
+            let usable = claims.count_usable(group, claim_config, self.config.reuses_claims(group));
+            let headroom = summary.surge_target().saturating_sub(usable);
             count = count.min(headroom);
         }
         for _ in 0..count.min(u64::from(self.slots)) {
@@ -160,7 +160,7 @@ impl Planner<'_> {
         let mut from = free.get_min().map(|(group, _, _)| group.clone());
         while let Some(group) = from.take() {
             let claim_config = claim_config(&group);
-            if claim_config.is_none_or(|claim_config| !claim_config.reuse) {
+            if claim_config.is_none() || !config.reuses_claims(&group) {
                 for name in claims.free_of(&group) {
                     if self.slots == 0 {
                         return;
