@@ -11,6 +11,7 @@ mod observed;
 mod properties;
 mod purity;
 mod reasons;
+mod redact;
 mod reporting;
 mod scenarios;
 mod takeover;

@@ -1,5 +1,6 @@
 //! Secrets in a fleet file must not appear in any output, log, flight record, report or error.
 
+use crate::kit::{Driver, Machine, TIMEOUT, until};
 use std::{
     fs::{self, Permissions},
     os::unix::fs::PermissionsExt,
@@ -84,6 +85,46 @@ simulation: {{start: 100ms, stop: 50ms, crash_rate: 30/min}}
         let text = fs::read_to_string(dir.join(file)).expect("it was written");
         assert!(text.contains("1-1"), "{file} mentions executors");
         assert!(!text.contains(SECRET) && !text.contains(NUMBER), "{file}");
+    }
+}
+
+#[test]
+fn records_and_reports_contain_no_output_of_executors() {
+    let fleet = format!(
+        "fleet: demo
+cluster: process
+config: {{engine: none}}
+groups: {{message: {{target: 1, command: [sh, -c, 'echo cannot log in with {SECRET}; exit 1']}}}}
+"
+    );
+    let machine = Machine::with_files(&[("fleet.yaml", &fleet)]);
+    let driver = Driver::start(&machine, "--record flight.jsonl");
+    let get = |path: &str| driver.request("", &format!("GET /v1/{path}"), "").1;
+    until(TIMEOUT, || {
+        get("executors/1-1").contains("app_failed").then_some(())
+    });
+    assert!(
+        get("past").contains(SECRET),
+        "the owner still sees the output"
+    );
+    let downloaded = get("flight");
+    assert!(downloaded.contains("app_failed") && !downloaded.contains(SECRET));
+    driver.run.interrupt();
+
+    let record = machine.read("flight.jsonl");
+    assert!(record.contains("app_failed") && !record.contains(SECRET));
+    // Earlier releases recorded the messages.
+    let old = record.replace("(omitted)", SECRET);
+    assert_ne!(old, record);
+    machine.write("old.jsonl", &old);
+    for name in ["flight.jsonl", "old.jsonl"] {
+        machine.run_ok(&["replay", name]);
+        machine.run_ok(&["report", name, "-o", "report.html"]);
+        let report = machine.read("report.html");
+        assert!(
+            report.contains("app_failed") && !report.contains(SECRET),
+            "{name}"
+        );
     }
 }
 

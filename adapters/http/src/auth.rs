@@ -3,7 +3,11 @@
 //! are rejected. On a Unix socket, file permissions control access.
 
 use super::{
-    Api, ServeError, executor_ref::ExecutorRef, peer::Peer, problem::Problem, slots::Client,
+    Api, ServeError,
+    executor_ref::ExecutorRef,
+    peer::{Peer, has_socket_tables},
+    problem::Problem,
+    slots::Client,
     users::Users,
 };
 use axum::{
@@ -225,11 +229,6 @@ impl Auth {
         }
     }
 
-    /// Whether every authenticated client is trusted as much as the user that runs the server.
-    pub(super) fn trusts_clients(&self) -> bool {
-        !matches!(self, Self::LocalUser)
-    }
-
     /// Authenticates any client other than a service account.
     fn authenticate(&self, headers: &HeaderMap) -> Result<Access, Problem> {
         let given = bearer_token(headers);
@@ -259,9 +258,12 @@ impl Auth {
             (result, _) => result?,
         };
         access.authorize(api, request).await?;
-        match matches!(self, Self::LocalUser) && peer.is_foreign() {
+        match matches!(self, Self::LocalUser) && !peer.is_same_user() {
             true if request.uri.path() == PUBLIC_PATH => Ok(Access::ReadMetrics),
-            true => Err(Problem::new(StatusCode::FORBIDDEN, FOREIGN_USER_ERROR)),
+            true if has_socket_tables() => {
+                Err(Problem::new(StatusCode::FORBIDDEN, FOREIGN_USER_ERROR))
+            }
+            true => Err(Problem::new(StatusCode::FORBIDDEN, UNKNOWN_USER_ERROR)),
             false => Ok(access),
         }
     }
@@ -269,6 +271,9 @@ impl Auth {
 
 const FOREIGN_USER_ERROR: &str = "without a token, the server only accepts processes of the user that runs it; other users \
      may only request /healthz, /readyz and /metrics";
+
+const UNKNOWN_USER_ERROR: &str = "this system has no /proc, so the server cannot identify local users; start it with a token \
+     (--token-file)";
 
 /// Rejects requests that a foreign web page made a browser send. Such requests have a non-local
 /// `Host` (DNS rebinding) or a foreign origin.

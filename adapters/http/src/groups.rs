@@ -4,12 +4,11 @@
 use super::{
     Api,
     executor_ref::{ExecutorRef, PathParam, ids},
-    peer::Peer,
     problem::{Problem, StatusResult, once_saved},
 };
 use axum::{
     Json,
-    extract::{ConnectInfo, State, rejection::JsonRejection},
+    extract::{State, rejection::JsonRejection},
     http::StatusCode,
 };
 use evenkeel_core::{Group, input::DesiredChange};
@@ -52,7 +51,6 @@ fn unprocessable(reason: impl Into<String>) -> Problem {
     responses((status = 204), (status = 404, body = Problem, description = "The group does not exist, and the request has no spec to create it from"))))]
 pub(super) async fn set(
     State(api): State<Api>,
-    ConnectInfo(peer): ConnectInfo<Peer>,
     group: PathParam,
     body: Result<Json<Map<String, Value>>, JsonRejection>,
 ) -> StatusResult {
@@ -83,7 +81,6 @@ pub(super) async fn set(
         let result = Internals(&api.handle).scale_with_removals(group, target, removals);
         return once_saved(&api, result).await;
     }
-    peer.require_trusted(&api, "this request controls which commands run")?;
     let keys = Value::Object(body).to_string();
     let (config, main_container, processes) = Internals(&api.handle).group_context();
     let context = FleetContext {

@@ -148,9 +148,6 @@ struct Api {
     notices: Arc<NoticeBuffer>,
     pool: Arc<pool::PoolService>,
     metrics: Option<Metrics>,
-    /// Whether clients of this listener are already trusted, by a token or by the permissions of a
-    /// Unix socket.
-    trusts_clients: bool,
     page_cache: past::PageCache,
     limits: limits::Limits,
     problems: Arc<ApiProblems>,
@@ -260,7 +257,6 @@ impl Server {
                 pool,
                 notices: Arc::new(notices),
                 metrics,
-                trusts_clients: false,
                 page_cache: past::PageCache::default(),
                 limits: limits::Limits::default(),
                 problems: Arc::default(),
@@ -282,10 +278,7 @@ impl Server {
         L: Listener<Addr: fmt::Debug>,
         Peer: for<'a> Connected<IncomingStream<'a, LimitedListener<L>>>,
     {
-        let api = Api {
-            trusts_clients: auth.trusts_clients(),
-            ..self.api.clone()
-        };
+        let api = self.api.clone();
         let mut stopped = self.stop.subscribe();
         let router = router(api, auth).into_make_service_with_connect_info::<Peer>();
         let serve = axum::serve(LimitedListener::new(listener), router).with_graceful_shutdown(

@@ -1,10 +1,7 @@
 //! Handlers that list the executors and show one executor's details and history.
 
-use super::{Api, executor_ref, past, peer::Peer, problem::Problem};
-use axum::{
-    Json,
-    extract::{ConnectInfo, State},
-};
+use super::{Api, executor_ref, past, problem::Problem};
+use axum::{Json, extract::State};
 use evenkeel_core::{Time, output::Why};
 use evenkeel_runtime::{Internals, explanations, json::variant_name};
 use evenkeel_timeline::{End, Page};
@@ -57,7 +54,6 @@ struct Happening {
     responses((status = 200, body = Life), (status = 404, body = Problem, description = "The executor was not found"))))]
 pub(super) async fn one(
     State(api): State<Api>,
-    ConnectInfo(peer): ConnectInfo<Peer>,
     path: executor_ref::PathParam,
 ) -> Result<Json<Life>, Problem> {
     let id = executor_ref::id(&api, path)?;
@@ -85,10 +81,7 @@ pub(super) async fn one(
         }
     };
     let class = executor.as_ref().and_then(|executor| executor.class());
-    let log = match peer.is_trusted(&api) {
-        true => api.handle.log_tail(id).await,
-        false => None,
-    };
+    let log = api.handle.log_tail(id).await;
     Ok(Json(Life {
         now: api.handle.now().0,
         id: name,

@@ -42,7 +42,6 @@ pub(super) async fn read(
     path: executor_ref::PathParam,
     RawQuery(query): RawQuery,
 ) -> Result<Response, Problem> {
-    peer.require_trusted(&api, "this request reveals an executor's full output")?;
     let id = executor_ref::id(&api, path)?;
     let options = parse_query(query.as_deref().unwrap_or_default())?;
     let mut log = api.handle.log(id, options).await;

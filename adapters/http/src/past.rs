@@ -2,8 +2,10 @@
 
 use super::{Api, problem::Problem};
 use axum::{extract::State, http::header, response::IntoResponse};
+use evenkeel_runtime::Flight;
 use evenkeel_timeline::{self as page, Page};
 use std::{
+    io,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -20,13 +22,16 @@ fn read_error(error: impl std::fmt::Display) -> Problem {
     Problem::internal(format!("cannot read the flight record: {error}"))
 }
 
-/// Serializes the most recent part of the flight record.
-async fn record(api: &Api) -> Result<Vec<u8>, Problem> {
+/// Serializes the most recent part of the flight record with `write`.
+async fn record(
+    api: &Api,
+    write: fn(&Flight, &mut Vec<u8>) -> io::Result<()>,
+) -> Result<Vec<u8>, Problem> {
     let not_found = || Problem::not_found("this program has no in-memory flight record");
     let flight = api.handle.flight().await?.ok_or_else(not_found)?;
     let written = spawn_blocking(move || {
         let mut record = Vec::new();
-        flight.write_to(&mut record).map(|()| record)
+        write(&flight, &mut record).map(|()| record)
     });
     written.await.map_err(read_error)?.map_err(read_error)
 }
@@ -56,8 +61,9 @@ pub(super) async fn page(api: &Api) -> Result<Arc<Page>, Problem> {
         return Ok(page.clone());
     }
     let recorded = Instant::now();
-    let (record, fleet) = (record(api).await?, api.handle.fleet().clone());
-    let built = spawn_blocking(move || page::of_flight(&fleet, &*record)).await;
+    let record = record(api, |flight, out| flight.write_with_messages(out)).await?;
+    let fleet = api.handle.fleet().clone();
+    let built = spawn_blocking(move || page::with_messages(&fleet, &*record)).await;
     let (page, _) = built.map_err(read_error)?.map_err(read_error)?;
     let page = Arc::new(page);
     *cached = Some((recorded, Instant::now(), page.clone()));
@@ -70,7 +76,7 @@ pub(super) async fn page(api: &Api) -> Result<Arc<Page>, Problem> {
 pub(super) async fn download(State(api): State<Api>) -> Result<impl IntoResponse, Problem> {
     // Serialize one download at a time, because each one copies the record.
     let guard = api.page_cache.lock().await;
-    let record = record(&api).await?;
+    let record = record(&api, |flight, out| flight.write_to(out)).await?;
     drop(guard);
     let fleet = api.handle.fleet();
     let name = format!("attachment; filename=\"{fleet}.flight.jsonl\"");

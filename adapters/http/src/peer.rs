@@ -2,13 +2,11 @@
 //! that can set a pod template could run any command as the server's user.
 
 use super::{
-    Api,
     connections::{LimitedListener, LongStreams},
-    problem::Problem,
     slots::Slot,
     tls::TlsListener,
 };
-use axum::{extract::connect_info::Connected, http::StatusCode, serve::IncomingStream};
+use axum::{extract::connect_info::Connected, serve::IncomingStream};
 use std::{
     fs,
     net::{IpAddr, SocketAddr},
@@ -75,36 +73,9 @@ impl Peer {
         self.addresses.map(|(client, _)| client.ip())
     }
 
-    /// Returns a 403 error that starts with `reason` unless the client is
-    /// [trusted](Self::is_trusted).
-    pub(super) fn require_trusted(&self, api: &Api, reason: &str) -> Result<(), Problem> {
-        if self.is_trusted(api) {
-            return Ok(());
-        }
-        let hint = match has_socket_tables() {
-            true => "",
-            false => "; the client's user cannot be determined because /proc is not available",
-        };
-        let reason = format!(
-            "{reason}, so the client must run as the same user as the server, or the server must \
-             use a token{hint}"
-        );
-        Err(Problem::new(StatusCode::FORBIDDEN, reason))
-    }
-
-    /// Whether the client is trusted as much as the user that runs the server.
-    pub(super) fn is_trusted(&self, api: &Api) -> bool {
-        api.trusts_clients || self.is_same_user()
-    }
-
-    /// Whether the client runs as another user. `false` if there are no socket tables to check.
-    pub(super) fn is_foreign(&self) -> bool {
-        has_socket_tables() && !self.is_same_user()
-    }
-
     /// Whether the client runs as the server's user or as root. `false` if that cannot be
     /// determined, for example without `/proc`.
-    fn is_same_user(&self) -> bool {
+    pub(super) fn is_same_user(&self) -> bool {
         // Try twice: the kernel may omit a socket from a table while other sockets are opened and
         // closed.
         *self
@@ -127,7 +98,8 @@ impl Peer {
 /// Root is trusted like the server's user.
 const ROOT: u32 = 0;
 
-fn has_socket_tables() -> bool {
+/// Returns whether this system shows which user a connection comes from.
+pub(super) fn has_socket_tables() -> bool {
     TABLES.iter().any(|table| Path::new(table).exists())
 }
 
@@ -206,53 +178,9 @@ mod tests {
         assert!(!peer().is_same_user());
     }
 
-    #[tokio::test]
-    async fn log_tail_is_hidden_from_untrusted_clients() {
-        use super::super::{life, limits::Limits, notices::NoticeBuffer, past::PageCache};
-        use axum::extract::{ConnectInfo, Path, State};
-        use evenkeel_core::input::Shutdown;
-        use evenkeel_port::template::PodTemplate;
-        use evenkeel_process::ProcessCluster;
-        use evenkeel_runtime::Fleet;
-        use serde_json::{Value, json};
-        use std::time::Duration;
-
-        let dir = tempfile::tempdir().expect("a temporary directory");
-        let cluster = ProcessCluster::open(dir.path(), "demo").expect("the state directory opens");
-        let command = ["sh", "-c", "echo canary; exec sleep 60"];
-        let container = json!({"name": "main", "image": "none", "command": command});
-        let template = PodTemplate::from_value(json!({"spec": {"containers": [container]}}));
-        let fleet = Fleet::builder("demo").group("a", 1, template.expect("a valid template"));
-        let mut fleet = fleet.start(Arc::new(cluster)).expect("the fleet starts");
-        let handle = fleet.handle.clone();
-        let log = async |trusts_clients| {
-            let api = Api {
-                handle: handle.clone(),
-                notices: Arc::new(NoticeBuffer::new(true)),
-                pool: super::super::pool::PoolService::new(handle.clone()).0,
-                metrics: None,
-                trusts_clients,
-                page_cache: PageCache::default(),
-                limits: Limits::default(),
-                problems: Arc::default(),
-            };
-            let peer = unknown_peer();
-            let path = Path("1-1".to_owned());
-            let details = life::one(State(api), ConnectInfo(peer), Ok(path)).await;
-            details.ok().map(|details| json!(details.0)["log"].clone())
-        };
-        let written = async {
-            while log(true).await != Some("canary".into()) {
-                tokio::time::sleep(Duration::from_millis(20)).await;
-            }
-        };
-        let written = tokio::time::timeout(Duration::from_secs(30), written);
-        written.await.expect("the executor writes its output");
-        assert_eq!(log(false).await, Some(Value::Null));
-        handle
-            .shutdown(Shutdown::Delete)
-            .expect("the fleet is running");
-        fleet.finished().await.expect("the fleet shuts down");
+    #[test]
+    fn client_of_unknown_origin_is_a_stranger() {
+        assert!(!unknown_peer().is_same_user());
     }
 
     #[test]

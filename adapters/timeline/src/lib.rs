@@ -18,7 +18,8 @@ pub use model::{
 };
 pub use write::WriteError;
 
-use evenkeel_runtime::{ReplayError, open_record};
+use evenkeel_runtime::{ReplayError, open_record, redacted};
+use serde::{Serialize, de::DeserializeOwned};
 use std::{
     hash::{DefaultHasher, Hash, Hasher},
     io::BufRead,
@@ -54,24 +55,56 @@ const FLIGHT_PROCESS: u32 = 1;
 /// of a line.
 ///
 /// It is not an error if this version's replay differs from the record; the page reports the
-/// difference.
+/// difference. The page contains no output or arguments of executors, even if an old record does.
 ///
 /// # Errors
 /// Returns an error if the record cannot be read.
 pub fn of_flight(name: &str, record: impl BufRead) -> Result<(Page, bool), ReplayError> {
+    build_page(name, record, Messages::Omit)
+}
+
+/// Like [`of_flight`], but keeps the record's messages. Only the fleet's owner may see this page.
+///
+/// # Errors
+/// Returns an error if the record cannot be read.
+pub fn with_messages(name: &str, record: impl BufRead) -> Result<(Page, bool), ReplayError> {
+    build_page(name, record, Messages::Keep)
+}
+
+#[derive(Clone, Copy)]
+enum Messages {
+    Omit,
+    Keep,
+}
+
+impl Messages {
+    fn apply<T: Serialize + DeserializeOwned>(self, line: u64, value: T) -> Result<T, ReplayError> {
+        match self {
+            Self::Omit => redacted(&value).map_err(|error| ReplayError::BadLine { line, error }),
+            Self::Keep => Ok(value),
+        }
+    }
+}
+
+fn build_page(
+    name: &str,
+    record: impl BufRead,
+    messages: Messages,
+) -> Result<(Page, bool), ReplayError> {
     let (head, mut steps) = open_record(record)?;
     let mut builder = Builder::new(name, Source::Flight, head.fleet.clone());
-    let mut head = Some(head);
+    let mut head = Some(messages.apply(1, head)?);
     while let Some(step) = steps.next() {
-        let (_, step) = step?;
+        let (line, step) = step?;
+        let step = messages.apply(line, step)?;
         if let Some(head) = head.take() {
             builder.begins(FLIGHT_PROCESS, step.at, head);
         }
         if let Some(replay) = builder.replay(FLIGHT_PROCESS) {
             if let Some(config) = steps.config() {
-                replay.reconfigure(config.clone());
+                replay.reconfigure(messages.apply(line, config.clone())?);
             }
-            replay.configure(steps.knobs());
+            replay.configure(&messages.apply(line, steps.knobs().clone())?);
         }
         builder.record(FLIGHT_PROCESS, step.at, &step);
     }

@@ -23,7 +23,7 @@ pub enum WriteError {
 }
 
 impl Page {
-    /// Writes the page to `path` with mode 0600, because it contains names and messages from the
+    /// Writes the page to `path` with mode 0600, because it contains names from the
     /// cluster. An existing file is only overwritten if it is empty or a page.
     ///
     /// # Errors

@@ -94,7 +94,7 @@ impl Denial {
     ];
 
     /// Returns a message from which [`decode`](Self::decode) recovers this cause and `message`.
-    fn encode(self, message: &str) -> Name {
+    pub(super) fn encode(self, message: &str) -> Name {
         let tag = self.tag();
         match self {
             Self::OwnerMissing => format!("{tag}{message}{NO_OWNER_LEAD_IN}{NO_OWNER}").into(),
@@ -119,7 +119,7 @@ impl Denial {
     }
 
     /// Splits an encoded message into its cause and the text for people.
-    fn decode(encoded: &str) -> (Self, &str) {
+    pub(super) fn decode(encoded: &str) -> (Self, &str) {
         for denial in Self::ALL {
             if let Some(message) = encoded.strip_prefix(denial.tag()) {
                 let without_suffix = message

@@ -1,10 +1,12 @@
 //! Flight records: a controller's inputs and outputs, recorded for replay.
 //!
 //! The first line is a [`Head`], and each further line is an [`Entry`]. The writer chooses the
-//! encoding (the `evenkeel` crate writes JSON). The core never sees pod templates, so a record
-//! contains no secrets.
+//! encoding (the `evenkeel` crate writes JSON). The core never sees pod templates, but messages
+//! may quote them or an executor's output, so the `evenkeel` crate omits the messages.
 
 pub(crate) mod encoding;
+#[doc(hidden)]
+pub mod redact;
 pub(crate) mod rules;
 
 use crate::{

@@ -1,6 +1,6 @@
 //! An in-memory buffer for the most recent part of a flight record.
 
-use super::flight::write_json_line;
+use super::{flight::write_json_line, redact::write_redacted};
 use evenkeel_core::{Controller, flight::Head};
 use std::{
     io::{self, Write},
@@ -70,11 +70,19 @@ impl RecordBuffer {
 
 impl Flight {
     /// Writes the record in the format read by `evenkeel replay`, `evenkeel report` and
-    /// `timeline::of_flight`.
+    /// `timeline::of_flight`. It contains no output or arguments of executors.
     ///
     /// # Errors
     /// Returns any I/O error from `writer`.
-    pub fn write_to(&self, mut writer: impl Write) -> io::Result<()> {
+    pub fn write_to(&self, writer: impl Write) -> io::Result<()> {
+        let mut record = Vec::new();
+        self.write_with_messages(&mut record)?;
+        write_redacted(writer, &record)
+    }
+
+    /// Writes the record with its messages, from which the control API shows the fleet's history.
+    #[doc(hidden)]
+    pub fn write_with_messages(&self, mut writer: impl Write) -> io::Result<()> {
         let first = self.older.as_deref().unwrap_or(&self.newer);
         write_json_line(&mut writer, &first.head)?;
         if let Some(older) = &self.older {

@@ -1,6 +1,6 @@
 //! Writes flight records as JSON lines while a fleet runs, and replays them.
 
-use super::buffer::RecordBuffer;
+use super::{buffer::RecordBuffer, redact::write_redacted};
 use evenkeel_core::{
     Config, Controller, Group, Output, Time,
     config::GroupConfig,
@@ -49,7 +49,9 @@ impl Recorder {
     /// Starts a record by writing `head`. Keeps up to `buffer_bytes` of it in memory.
     pub fn begin(mut sink: Option<Sink>, buffer_bytes: usize, head: Head) -> io::Result<Self> {
         if let Some(sink) = &mut sink {
-            write_json_line(&mut *sink, &head)?;
+            let mut line = Vec::new();
+            write_json_line(&mut line, &head)?;
+            write_redacted(&mut *sink, &line)?;
             sink.flush()?;
         }
         Ok(Self {
@@ -105,7 +107,7 @@ impl Recorder {
         let Some(sink) = &mut self.sink else {
             return Ok(());
         };
-        let written = sink.write_all(&self.step);
+        let written = write_redacted(sink, &self.step);
         written.inspect_err(|_| self.sink = None)
     }
 

@@ -2,5 +2,6 @@
 
 pub(crate) mod buffer;
 pub(crate) mod flight;
+pub(crate) mod redact;
 pub(crate) mod tee;
 pub(crate) mod truncate;

@@ -1,7 +1,7 @@
 //! MORE: gives new executors more memory or disk after an executor has exceeded its own limit.
 
 pub(crate) mod refused;
-mod shared_quota;
+pub(crate) mod shared_quota;
 
 use crate::{
     config::{GroupConfig, ResourceIncrease},

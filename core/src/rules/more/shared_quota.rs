@@ -96,8 +96,7 @@ impl Reducer<'_> {
 /// `None` if it also exceeds another resource.
 fn missing_memory(message: &str) -> Option<u128> {
     let amounts = |heading: &str| -> Option<Vec<u128>> {
-        let list = message.split_once(heading)?.1.split(' ').next()?;
-        let entries = list.trim_end_matches(',').split(',');
+        let entries = amounts_after(message, heading)?.split(',');
         entries
             .map(|entry| bytes(entry.split_once("memory=")?.1))
             .collect()
@@ -111,6 +110,12 @@ fn missing_memory(message: &str) -> Option<u128> {
         .zip(amounts("limited: ")?)
         .map(|(needed, limit)| needed.saturating_sub(limit));
     missing.max().filter(|missing| *missing > 0)
+}
+
+/// Returns the list of amounts that follows `heading` in the message of an exceeded quota.
+pub(crate) fn amounts_after<'a>(message: &'a str, heading: &str) -> Option<&'a str> {
+    let list = message.split_once(heading)?.1.split(' ').next()?;
+    Some(list.trim_end_matches(','))
 }
 
 /// Parses a quantity in the canonical form that the server writes, which has no fraction.
