@@ -6,11 +6,11 @@ imagePullSecrets: []
 # With 2, a standby takes over within about a second after the leader stops, and within 15 seconds after it is lost.
 replicas: 1
 
-# Whether to run the Fleets of all other namespaces, instead of those in the release's own. Prefer this, in a namespace that only
-# administrators can write to: any user who can create pods in the operator's namespace gains the operator's permissions.
+# Whether to run the Fleets of all other namespaces, instead of those in the release's own. Install such a release in a namespace
+# that only administrators can write to, because its service account may create pods everywhere.
 allNamespaces: false
 
-# Whether to install the Fleet resource, its admission policy and its roles for users. Set it to false in every release but the first.
+# Whether to install the Fleet resource, its admission policies and its roles for users. Set it to false in every release but the first.
 # They are kept on uninstall, because other releases need them, and deleting the resource would delete all workers.
 clusterResources: true
 

@@ -37,3 +37,109 @@ metadata:
 spec:
   policyName: fleets.evenkeel.dev
   validationActions: [Deny]
+---
+# Anyone who can create pods can use any service account of the namespace. This policy reserves the operator's account, which may
+# write statuses, for those who may do that themselves.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: operator-account.evenkeel.dev
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: ["", apps, batch, evenkeel.dev]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [pods, pods/ephemeralcontainers, replicationcontrollers, deployments, replicasets, statefulsets, daemonsets, jobs,
+        cronjobs, fleets, secrets]
+    - apiGroups: [""]
+      apiVersions: [v1]
+      operations: [CREATE]
+      resources: [serviceaccounts/token]
+      resourceNames: [evenkeel-operator]
+    - apiGroups: [""]
+      apiVersions: [v1]
+      operations: [CONNECT]
+      resources: [pods/exec, pods/attach]
+  variables:
+  - name: resource
+    expression: request.resource.resource
+  # The object before and after the request, each reduced to what decides which code runs under which account.
+  - name: templates
+    expression: >-
+      [object, oldObject].filter(it, it != null).map(it,
+      variables.resource == 'secrets' ? dyn({'spec': {'serviceAccountName': it.?type.orValue('') != 'kubernetes.io/service-account-token' ?
+        '' : it.metadata.?annotations[?'kubernetes.io/service-account.name'].orValue('')}}) :
+      variables.resource == 'pods' ? dyn({'spec': it.spec}) :
+      dyn(it.?spec.?jobTemplate.?spec.?template.or(it.?spec.?template).orValue({})))
+  - name: usesAccount
+    expression: >-
+      request.operation == 'CONNECT' ? request.name.matches('^evenkeel-operator-[a-z0-9]+-[a-z0-9]{5}$') :
+      variables.resource == 'serviceaccounts' ||
+      ([variables.templates[0].?spec.?serviceAccountName, variables.templates[0].?spec.?serviceAccount].
+      exists(it, it.orValue('') == 'evenkeel-operator') &&
+      (variables.templates.size() == 1 || variables.templates[0] != variables.templates[1]))
+  # These carry out requests that this policy has admitted, or add the operator's pod to a node.
+  - name: isKubernetes
+    expression: >-
+      request.userInfo.username in ['system:kube-controller-manager', 'system:serviceaccount:kube-system:deployment-controller',
+      'system:serviceaccount:kube-system:replicaset-controller'] || 'system:nodes' in request.userInfo.?groups.orValue([])
+  validations:
+  - expression: >-
+      !variables.usesAccount || variables.isKubernetes ||
+      (!request.userInfo.username.endsWith(':evenkeel-operator') &&
+      authorizer.group('').resource('pods').subresource('status').namespace(request.namespace).check('patch').allowed())
+    reason: Forbidden
+    message: using the service account evenkeel-operator or its pods requires permission to patch pods/status
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: operator-account.evenkeel.dev
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  policyName: operator-account.evenkeel.dev
+  validationActions: [Deny]
+---
+# The role `edit` may also impersonate service accounts, which admission control cannot prevent. This policy makes that useless, by
+# limiting the operator to its readiness gate. In particular, the operator cannot change a pod's address.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: operator-pod-status.evenkeel.dev
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [""]
+      apiVersions: [v1]
+      operations: [UPDATE]
+      resources: [pods/status]
+  matchConditions:
+  - name: operator
+    expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:evenkeel-operator$')
+  variables:
+  - {name: after, expression: dyn(object.status)}
+  - {name: before, expression: dyn(oldObject.status)}
+  validations:
+  - expression: >-
+      object.spec.?readinessGates.orValue([]).exists(it, it.conditionType == 'evenkeel.dev/takes-tasks') &&
+      variables.after.all(key, key == 'conditions' || (key in variables.before && variables.after[key] == variables.before[key])) &&
+      variables.before.all(key, key in variables.after) &&
+      variables.after.?conditions.orValue([]).all(it, it.type == 'evenkeel.dev/takes-tasks' ||
+        (it.type == 'Ready' && it.status == 'False') || it in variables.before.?conditions.orValue([])) &&
+      variables.before.?conditions.orValue([]).all(old, variables.after.conditions.exists(it, it.type == old.type))
+    reason: Forbidden
+    message: the operator may only set the readiness gate evenkeel.dev/takes-tasks
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: operator-pod-status.evenkeel.dev
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  policyName: operator-pod-status.evenkeel.dev
+  validationActions: [Deny]

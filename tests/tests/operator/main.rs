@@ -4,6 +4,7 @@
 //! `cargo test -p evenkeel-tests --test operator`. With `-- --ignored --nocapture many_fleets`, it runs the
 //! benchmark instead; `FLEETS` sets its size.
 
+mod account;
 mod benchmark;
 mod differential;
 mod drains;

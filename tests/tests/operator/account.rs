@@ -1,0 +1,145 @@
+//! Tests that a user with the role `edit` gains nothing from the operator's service account.
+
+use crate::{
+    assert_has,
+    kit::{Cluster, fleet},
+};
+use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
+use serde_json::{Value, json};
+
+const ACCOUNT: &str = "evenkeel-operator";
+const OPERATOR: &str = "system:serviceaccount:shop:evenkeel-operator";
+/// A name that the chart's Deployment could give its pod.
+const OPERATOR_POD: &str = "evenkeel-operator-5d78c9869d-x7k2p";
+const REFUSAL: &str = "requires permission to patch pods/status";
+const GATE: &str = "evenkeel.dev/takes-tasks";
+
+fn object(version: &str, kind: &str, name: &str, spec: &Value) -> Value {
+    json!({"apiVersion": version, "kind": kind, "metadata": {"name": name}, "spec": spec})
+}
+
+fn pod_spec(account: &str) -> Value {
+    json!({"serviceAccountName": account, "containers": [{"name": "a", "image": "a:1"}]})
+}
+
+/// Returns one object of each kind that leads to a pod or a token of `account`.
+fn users_of(account: &str) -> Vec<Value> {
+    let labels = json!({"app": "a"});
+    let template = json!({"metadata": {"labels": labels}, "spec": pod_spec(account)});
+    let workload = json!({"selector": {"matchLabels": labels}, "template": template});
+    let mut job = json!({"template": template});
+    job["template"]["spec"]["restartPolicy"] = "Never".into();
+    let cron = json!({"schedule": "@daily", "jobTemplate": {"spec": job}});
+    let mut objects = vec![
+        object("v1", "Pod", "a", &pod_spec(account)),
+        object(
+            "v1",
+            "ReplicationController",
+            "a",
+            &json!({"template": template}),
+        ),
+        object("batch/v1", "Job", "a", &job),
+        object("batch/v1", "CronJob", "a", &cron),
+        json!({"apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/service-account-token",
+            "metadata": {"name": "a", "annotations": {"kubernetes.io/service-account.name": account}}}),
+    ];
+    let kinds = ["Deployment", "ReplicaSet", "StatefulSet", "DaemonSet"];
+    objects.extend(kinds.map(|kind| object("apps/v1", kind, "a", &workload)));
+    for field in ["serviceAccountName", "serviceAccount"] {
+        let mut fleet = fleet("a", 1);
+        fleet["spec"]["template"]["spec"][field] = account.into();
+        objects.push(fleet);
+    }
+    objects
+}
+
+fn create(user: &str, object: &Value) -> String {
+    format!("echo '{object}' | kubectl -n shop --as={user} create --dry-run=server -f -")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn role_edit_gains_nothing_from_the_operators_account() {
+    if should_skip_without_kubectl("role_edit_gains_nothing_from_the_operators_account") {
+        return;
+    }
+    let cluster = Cluster::start(ControlPlane::builder(), &["shop"]).await;
+    let mut operator_pod = object("v1", "Pod", OPERATOR_POD, &pod_spec(ACCOUNT));
+    let mut worker = object("v1", "Pod", "worker", &pod_spec("other"));
+    worker["spec"]["readinessGates"] = json!([{"conditionType": GATE}]);
+    operator_pod["metadata"]["labels"] = json!({"app": "operator"});
+    // No controller runs that would fill the role `edit` from its parts. Before a patch, kubectl
+    // reads the status, which the operator never does.
+    cluster.sh(&format!(
+        "kubectl -n shop create serviceaccount {ACCOUNT}
+        kubectl -n shop create serviceaccount other
+        kubectl -n shop create rolebinding operator --clusterrole=fleet --user={OPERATOR}
+        kubectl -n shop create rolebinding reads --clusterrole=system:aggregate-to-view --user={OPERATOR}
+        kubectl -n shop create role fleets --verb=create --resource=fleets.evenkeel.dev
+        kubectl -n shop create rolebinding fleets --role=fleets --user=tenant
+        kubectl -n shop create rolebinding view --clusterrole=system:aggregate-to-view --user=tenant
+        kubectl -n shop create rolebinding edit --clusterrole=system:aggregate-to-edit --user=tenant
+        echo '{operator_pod}{worker}' | kubectl -n shop create -f -"
+    ));
+    let own_pod = create("tenant", &users_of(ACCOUNT)[0]);
+    cluster
+        .until_ok(&format!("{own_pod} 2>&1 | grep '{REFUSAL}'"))
+        .await;
+    for (taken, own) in users_of(ACCOUNT).iter().zip(users_of("other")) {
+        assert_has(&cluster.refused(&create("tenant", taken)), REFUSAL);
+        cluster.sh(&create("tenant", &own));
+    }
+    let tenant = "kubectl -n shop --as=tenant";
+    for request in [
+        format!("create token {ACCOUNT}"),
+        format!("set image pod/{OPERATOR_POD} a=other:1"),
+        format!("debug {OPERATOR_POD} --image=other:1 --profile=general"),
+        format!("exec {OPERATOR_POD} -- true"),
+    ] {
+        let output = cluster.refused(&format!("{tenant} {request}"));
+        // The role of some versions of Kubernetes lacks ephemeral containers.
+        assert!(
+            output.contains(REFUSAL) || output.contains("cannot patch resource"),
+            "{output}"
+        );
+    }
+    cluster.sh(&format!(
+        "{tenant} create token other
+        {tenant} create secret generic own
+        {tenant} label pod {OPERATOR_POD} team=a"
+    ));
+    // The operator itself creates no such pod, whichever template a Fleet refers to.
+    assert_has(
+        &cluster.refused(&create(OPERATOR, &users_of(ACCOUNT)[0])),
+        REFUSAL,
+    );
+    cluster.sh(&create(
+        "system:serviceaccount:kube-system:replicaset-controller",
+        &users_of(ACCOUNT)[0],
+    ));
+    limit_the_account_to_its_gate(&cluster).await;
+}
+
+async fn limit_the_account_to_its_gate(cluster: &Cluster) {
+    let patch = |pod: &str, status: Value| {
+        let patch = json!({"status": status});
+        format!("kubectl -n shop --as={OPERATOR} patch pod {pod} --subresource=status -p '{patch}'")
+    };
+    let condition = |kind, status| json!({"conditions": [{"type": kind, "status": status}]});
+    let address = patch("worker", json!({"podIP": "10.0.0.1"}));
+    let refusal = "may only set the readiness gate";
+    cluster
+        .until_ok(&format!(
+            "{address} --dry-run=server 2>&1 | grep '{refusal}'"
+        ))
+        .await;
+    for (kind, status) in [(GATE, "True"), (GATE, "False"), ("Ready", "False")] {
+        cluster.sh(&patch("worker", condition(kind, status)));
+    }
+    for (pod, status) in [
+        ("worker", condition("Ready", "True")),
+        ("worker", json!({"phase": "Succeeded"})),
+        (OPERATOR_POD, condition("Ready", "False")),
+    ] {
+        assert_has(&cluster.refused(&patch(pod, status)), refusal);
+    }
+}
