@@ -11,10 +11,8 @@ groups:
     target: 4
     pool: true
     command: [python, -m, dask_evenkeel.standby]   # append modules to preload, such as pandas or torch
-    own_folder: true
   spark:
     target: 4
     pool: true
     command: [spark-submit, --driver-memory, 1g, $(EVENKEEL_JAR)]   # memory per executor; append Python modules to preload
     inherit_env: [EVENKEEL_JAR, JAVA_HOME, PYSPARK_PYTHON, SPARK_HOME]
-    own_folder: true

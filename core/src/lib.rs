@@ -52,6 +52,8 @@ pub mod plan;
 mod reasons;
 mod reconcile;
 mod rules;
+#[doc(hidden)]
+pub mod secrets;
 pub mod service;
 mod snapshot;
 mod types;

@@ -41,6 +41,9 @@ rules:
 - apiGroups: [""]
   resources: [persistentvolumeclaims]     # only to set the owner again after a restore from a backup
   verbs: [patch]
+- apiGroups: [""]
+  resources: [secrets]                    # only for the executors' tokens and Dask's key: each pod owns one Secret
+  verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

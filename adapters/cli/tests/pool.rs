@@ -130,7 +130,12 @@ fn hired_executor_survives_driver_restart_and_standby_is_replaced() {
     let first = machine
         .0
         .start_until_ready(&POOL.replace("target: 1", "target: 2"), "warm");
-    let hire = machine.hire("echo begun; until [ -e go ]; do sleep 0.1; done; exit 5");
+    let gate = machine.0.path().join("go");
+    let script = format!(
+        "echo begun; until [ -e {} ]; do sleep 0.1; done; exit 5",
+        gate.display()
+    );
+    let hire = machine.hire(&script);
     kill_and_wait(first);
     let second = machine
         .0
@@ -139,7 +144,7 @@ fn hired_executor_survives_driver_restart_and_standby_is_replaced() {
     machine.0.until(&args, |out| {
         out.contains("hired_by") && out.contains("\"2-1\"") && !out.contains("\"1-2\"")
     });
-    fs::write(machine.0.path().join("go"), "").expect("written");
+    fs::write(gate, "").expect("written");
     assert_eq!(wait_for_exit(hire).0, 5);
     drop(machine);
     assert_eq!(wait_for_exit(second).0, 0);

@@ -85,7 +85,7 @@ impl Pool {
             Machine::with_files(&[("executor", EXECUTOR), ("owner", OWNER), ("users", &users)]);
         let dir = machine.path().display();
         let fleet = format!(
-            "fleet: warm\ncluster: process\ngroups:\n  g: {{pool: true, own_folder: true, \
+            "fleet: warm\ncluster: process\ngroups:\n  g: {{pool: true, \
              grace_period: 2s, command: [sh, '{dir}/executor', '{dir}'], {keys}}}\n"
         );
         machine.write("fleet.yaml", &fleet);
@@ -306,4 +306,29 @@ fn removed_user_loses_requests_and_executors() {
     assert_ne!(respond(slow).0, 200);
     assert_eq!(bob.expect("lost")["reason"], "revoked");
     assert_eq!(bob.next(), Value::Null);
+}
+
+#[test]
+fn each_executor_has_its_own_directory_and_finds_its_script() {
+    let script = r#"echo "$(pwd -P) $(cd "$TMPDIR" && pwd -P)" >"$1/new-$EVENKEEL_EXECUTOR_ID"
+mv "$1/new-$EVENKEEL_EXECUTOR_ID" "$1/directories-$EVENKEEL_EXECUTOR_ID"
+exec sleep 600"#;
+    let fleet = "fleet: warm
+cluster: process
+groups:
+  a: {pool: true, target: 2, command: [sh, executor, ./]}
+  b: {pool: true, target: 2, command: [sh, ./executor, ./], working_dir: .}
+";
+    let machine = Machine::with_files(&[("executor", script), ("fleet.yaml", fleet)]);
+    let driver = Driver::start(&machine, "--state state");
+    let directories = std::collections::BTreeSet::from_iter((1..=4).map(|number| {
+        let file = machine.path().join(format!("directories-1-{number}"));
+        let line = until(TIMEOUT, || fs::read_to_string(&file).ok());
+        let (working, temporary) = line.trim().split_once(' ').expect("two paths");
+        assert_eq!(working, temporary);
+        working.to_owned()
+    }));
+    assert_eq!(directories.len(), 4, "{directories:?}");
+    driver.run.interrupt();
+    assert!(directories.iter().all(|it| !Path::new(it).exists()));
 }

@@ -156,6 +156,7 @@ impl Driver {
             }
             builder
                 .config(config)
+                .executor_secret(std::env::var(evenkeel_runtime::SECRET_ENV_VAR).ok())
                 .keep_targets(options.keep_targets && file.cluster != ClusterKind::Fake)
                 .reset_targets(options.reset_targets)
                 .emit_actions(true)

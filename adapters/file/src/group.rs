@@ -104,8 +104,8 @@ keys! {
         report_timeout: Option<Duration> | "WORK" | "a duration, not 0" | "implied `30s`" | "1m",
         /// With `self_reporting`, how long a lower target or a rollout waits for a chosen worker.
         busy_timeout: Option<OrNever> | "WORK" | "OR_NEVER" | "implied `never`" | "6h",
-        /// With `cluster: process`, whether each executor starts in its own temporary directory. In a
-        /// pool, that is also its `TMPDIR`.
+        /// With `cluster: process`, whether each executor starts in its own temporary directory. A
+        /// pool's executors always do.
         own_folder: bool | "" | "SWITCH" | "`false`" | "true",
         /// With `cluster: process`, additional environment variables inherited from the driver.
         inherit_env: InheritEnv | "" | "`all`, or a list of names" | "`PATH`, `HOME`, `USER`, `LANG`, `TMPDIR` and `TZ`" | "[PYTHONPATH]",

@@ -3606,7 +3606,7 @@ spec:
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               workerIdentity:
-                description: "How new pods authenticate their reports. Secret: with a token in a Secret for each pod. PodAddress: with a token in the pod, which is valid only from the pod's IP address. Default: PodAddress if there is a probe and no worker reports, otherwise Secret."
+                description: "How new pods authenticate their reports. Secret: with a token in a Secret for each pod. PodAddress: with a token in the pod, which is valid only from the pod's IP address. Default: Secret."
                 enum:
                 - Secret
                 - PodAddress

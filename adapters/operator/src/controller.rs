@@ -2,7 +2,6 @@
 
 use super::{
     Context, crash_loop,
-    credentials::Identity as WorkerIdentity,
     drains::Drains,
     history::{self, History},
     hooks::{Hooks, PodPolicy},
@@ -220,15 +219,11 @@ impl Controller {
 
     fn update_pod_policy(&mut self) {
         let template = self.spec.template();
-        let Sources {
-            probed, reporting, ..
-        } = &mut self.sources;
+        let probed = &mut self.sources.probed;
         probed.extend(self.spec.probe.clone().map(|probe| (template, probe)));
-        // Workers that report although they have a probe may not do so from their own address.
-        let default = (!reporting.is_empty()).then_some(WorkerIdentity::Secret);
         *lock(&self.hooks.policy) = PodPolicy {
             probed: probed.keys().copied().collect(),
-            identity: self.spec.identity.or(default),
+            identity: self.spec.identity.unwrap_or_default(),
         };
     }
 
@@ -301,7 +296,7 @@ impl Controller {
         if is_migrating && timeout(LIST_TIMEOUT, self.patches.flush()).await == Ok(true) {
             sleep(LABEL_DELAY).await;
         }
-        let mut stranded = self.hooks.credentials.repair(&snapshot);
+        let mut stranded = self.hooks.credentials.stranded(&snapshot);
         stranded.extend(self.hooks.gates.repair(&snapshot));
         if !stranded.is_empty() {
             let _ = self.handle().release(stranded);

@@ -216,7 +216,7 @@ pub(super) fn spec_schema() -> Value {
                 "type": "string", "enum": ["Secret", "PodAddress"],
                 "description": "How new pods authenticate their reports. Secret: with a token in a Secret for \
                     each pod. PodAddress: with a token in the pod, which is valid only from the pod's IP \
-                    address. Default: PodAddress if there is a probe and no worker reports, otherwise Secret.",
+                    address. Default: Secret.",
             },
             "surviveDrains": field("boolean", "Whether a node's drain waits while its workers are replaced \
                 and finish their tasks. Node autoscalers then don't consolidate their nodes. Needs the \

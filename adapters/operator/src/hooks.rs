@@ -12,41 +12,34 @@ use async_trait::async_trait;
 use evenkeel_api::labels;
 use evenkeel_core::{
     ExecutorId,
-    observed::{Outcome, RecordedState, Refusal, Reporter},
+    observed::{Outcome, RecordedState, Reporter},
     operator::gates::Change,
 };
 use evenkeel_kube::shared::{CreateHooks, SendCreate};
 use evenkeel_port::util::lock;
-use evenkeel_runtime::{Handle, token::TOKEN_ENV_VAR};
+use evenkeel_runtime::Handle;
+use futures::future::BoxFuture;
 use serde_json::Value;
 use std::{
     collections::BTreeSet,
     net::IpAddr,
     sync::{Arc, Mutex},
-    time::Duration,
 };
-use tokio::time::Instant;
-
-/// How long refused pods are not tried again without their Secrets, after that has not helped.
-const RETRY_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The settings for new pods that are not in their template.
 #[derive(Default)]
 pub(super) struct PodPolicy {
     /// The hashes of the templates whose workers are probed.
     pub probed: BTreeSet<u64>,
-    /// The identity of all workers, unless it depends on whether they are probed.
-    pub identity: Option<Identity>,
+    pub identity: Identity,
 }
 
 pub(super) struct Hooks {
     pub pods: Pods,
-    pub credentials: Arc<Credentials>,
+    pub credentials: Credentials,
     pub recorder: Recorder,
     pub gates: Arc<Gates>,
     pub policy: Mutex<PodPolicy>,
-    /// When a pod was last refused both with and without its Secret.
-    refused_at: Mutex<Option<Instant>>,
 }
 
 impl Hooks {
@@ -57,83 +50,27 @@ impl Hooks {
             gates: Gates::new(pods.clone()),
             pods,
             policy: Mutex::default(),
-            refused_at: Mutex::default(),
         })
     }
 
-    /// Adds the operator's parts to a manifest. Also returns whether its token belongs in a Secret.
-    fn complete(&self, id: ExecutorId, mut pod: Value) -> (String, bool) {
+    /// Adds the operator's parts to a manifest.
+    fn complete(&self, id: ExecutorId, mut pod: Value) -> String {
         let template = pod["metadata"]["labels"][labels::TEMPLATE].as_str();
         let template = template.and_then(labels::template_hash).unwrap_or_default();
         let policy = lock(&self.policy);
         // A probed worker takes tasks without asking.
-        let (state, identity) = if policy.probed.contains(&template) {
+        let state = if policy.probed.contains(&template) {
             pod["metadata"]["annotations"][labels::PROBED] = "true".into();
-            (RecordedState::Unknown, Identity::PodAddress)
+            RecordedState::Unknown
         } else {
-            (RecordedState::Silent, Identity::Secret)
+            RecordedState::Silent
         };
         pod["metadata"]["labels"][labels::STATE] = state.name().into();
         pod_env::add_origin_to_urls(&mut pod);
-        let identity =
-            pod_env::value(&pod, TOKEN_ENV_VAR).map(|_| policy.identity.unwrap_or(identity));
-        if identity == Some(Identity::PodAddress) {
-            self.credentials.bind_to_address(id, &mut pod);
+        if self.pods.context.options.url.is_some() {
+            self.credentials.apply(policy.identity, id, &mut pod);
         }
-        (pod.to_string(), identity == Some(Identity::Secret))
-    }
-
-    fn with_secret(&self, id: ExecutorId, manifest: &str) -> String {
-        let mut pod = serde_json::from_str(manifest).unwrap_or_default();
-        self.credentials.refer_to_secret(id, &mut pod);
-        Value::to_string(&pod)
-    }
-
-    /// Creates a pod that contains its token, because of `obstacle`.
-    async fn create_exposed(
-        &self,
-        manifest: String,
-        obstacle: &str,
-        send: SendCreate<'_>,
-    ) -> Outcome {
-        let outcome = send(manifest).await;
-        if let Outcome::Done { .. } = outcome {
-            let note = format!(
-                "new pods contain their tokens, which spec.workerIdentity: PodAddress would make \
-                 safe, because they cannot use Secrets: {obstacle}"
-            );
-            self.pods.events.warn_rarely("TokenInPod", &note);
-        }
-        outcome
-    }
-
-    /// Creates a pod, and gives it a token in the best way that the cluster allows.
-    async fn create_with_token(&self, id: ExecutorId, pod: Value, send: SendCreate<'_>) -> Outcome {
-        let (manifest, needs_secret) = self.complete(id, pod);
-        if !needs_secret {
-            return send(manifest).await;
-        }
-        if let Some(obstacle) = self.credentials.obstacle(id).await {
-            return self.create_exposed(manifest, &obstacle, send).await;
-        }
-        let outcome = send(self.with_secret(id, &manifest)).await;
-        let may_help = || lock(&self.refused_at).is_none_or(|at| at.elapsed() >= RETRY_INTERVAL);
-        match &outcome {
-            Outcome::Done { uid: Some(uid), .. } => self.credentials.store_token(id, uid),
-            // A policy may forbid Secrets in variables.
-            Outcome::Refused(Refusal::Forbidden(message) | Refusal::Invalid(message))
-                if may_help() =>
-            {
-                let second = self.create_exposed(manifest, message, send).await;
-                match second {
-                    Outcome::Done { .. } => self.credentials.fall_back(message),
-                    _ => *lock(&self.refused_at) = Some(Instant::now()),
-                }
-                return second;
-            }
-            _ => {}
-        }
-        outcome
+        pod.to_string()
     }
 }
 
@@ -141,13 +78,37 @@ impl Hooks {
 impl CreateHooks for Hooks {
     async fn create(&self, executor: ExecutorId, mut pod: Value, send: SendCreate<'_>) -> Outcome {
         let is_gated = self.gates.add_to(&mut pod).await;
-        let outcome = self.create_with_token(executor, pod, send).await;
+        let outcome = send(self.complete(executor, pod)).await;
         if is_gated && let Outcome::Done { uid: Some(uid), .. } = &outcome {
             self.gates.set(Change {
                 executor,
                 uid: uid.clone(),
                 is_open: true,
             });
+        }
+        outcome
+    }
+
+    async fn create_secret(&self, send: BoxFuture<'_, Outcome>) -> Outcome {
+        if lock(&self.policy).identity == Identity::PodAddress {
+            return Outcome::Done {
+                revision: None,
+                uid: None,
+            };
+        }
+        let _turn = self
+            .pods
+            .context
+            .lanes
+            .secrets
+            .turn(&self.pods.fleet.0)
+            .await;
+        let outcome = send.await;
+        if let Outcome::Refused(refusal) = &outcome
+            && let Some(message) = refusal.message()
+        {
+            let note = format!("cannot create the Secret with a worker's token: {message}");
+            self.pods.events.warn_rarely("SecretFailed", &note);
         }
         outcome
     }

@@ -119,6 +119,9 @@ pub struct ClusterInfo {
     pub place: Option<String>,
     /// Whether executors are local processes, which need a command but no image.
     pub runs_processes: bool,
+    /// Whether pods read their credentials from [Secrets](Request::CreateSecret), because other
+    /// users may read the pods themselves.
+    pub has_secrets: bool,
 }
 
 impl ClusterInfo {

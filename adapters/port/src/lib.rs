@@ -86,8 +86,9 @@ pub struct Lease {
 /// are never reused.
 pub const NUMBERS_ANNOTATION: &str = "evenkeel.dev/numbers";
 
-/// The variable by which a process's pod asks for its private working directory as its `TMPDIR`.
-pub const PRIVATE_TMPDIR_ENV_VAR: &str = "EVENKEEL_PRIVATE_TMPDIR";
+/// The variable by which a pool's process asks for a private directory, as its working directory and
+/// its `TMPDIR`. State directories store the name.
+pub const PRIVATE_DIR_ENV_VAR: &str = "EVENKEEL_PRIVATE_TMPDIR";
 
 /// The contents of a Lease.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,4 +1,4 @@
-//! The requests that change a cluster's pods and claims.
+//! The requests that change a cluster's pods, claims and Secrets.
 
 use crate::template::{with_deprioritized_nodes, with_excluded_nodes, with_grant};
 use evenkeel_api::{pod::Pod, view::resized};
@@ -74,6 +74,17 @@ pub enum Request {
     DeleteClaim {
         /// The claim's name.
         name: Name,
+    },
+    /// Create the Secret from which a pod reads its credentials. Only a cluster that
+    /// [has Secrets](crate::ClusterInfo::has_secrets) gets this request.
+    CreateSecret {
+        /// The Secret's name.
+        name: Name,
+        /// The name and the UID of the pod that owns the Secret. Without one, the request is a dry
+        /// run, which shows whether a new pod would get its Secret.
+        pod: Option<(Name, Uid)>,
+        /// The Secret's keys and values.
+        data: BTreeMap<String, String>,
     },
 }
 

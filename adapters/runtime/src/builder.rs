@@ -21,8 +21,14 @@ use super::{
         tracker::DiagnosticTracker,
     },
     task::{
-        Lease, Task, TaskResult, clock::Clock, eviction_protection, lost::LostExecutors,
-        node_avoidance::Replacements, owner::OwnerState, target_saver::TargetSaver,
+        Lease, Task, TaskResult,
+        clock::Clock,
+        credentials::{Credentials, Secrets},
+        eviction_protection,
+        lost::LostExecutors,
+        node_avoidance::Replacements,
+        owner::OwnerState,
+        target_saver::TargetSaver,
         write_permit::WritePermits,
     },
 };
@@ -81,8 +87,7 @@ impl Fleet {
             effects: false,
             recorder: None,
             record_buffer_bytes: 0,
-            #[cfg(feature = "tokens")]
-            tokens: None,
+            credentials: Credentials::default(),
             api_ca: None,
         }
     }
@@ -106,8 +111,7 @@ pub struct FleetBuilder {
     effects: bool,
     recorder: Option<Sink>,
     record_buffer_bytes: usize,
-    #[cfg(feature = "tokens")]
-    tokens: Option<crate::token::ExecutorTokens>,
+    credentials: Credentials,
     api_ca: Option<watch::Receiver<String>>,
 }
 
@@ -300,11 +304,19 @@ impl FleetBuilder {
 
     /// Sets the control API's token. Each new executor receives a token derived from it in the
     /// `EVENKEEL_EXECUTOR_TOKEN` environment variable. That token only allows the executor to
-    /// report on itself.
+    /// report on itself. On Kubernetes, it is in a Secret that the pod owns.
     #[cfg(feature = "tokens")]
     pub fn api_token(mut self, token: &str) -> Self {
         let fleet = &self.desired.requests.fleet;
-        self.tokens = Some(crate::token::ExecutorTokens::new(fleet, token));
+        self.credentials.tokens = Some(crate::token::ExecutorTokens::new(fleet, token));
+        self
+    }
+
+    /// Sets a secret that all new executors receive in the way in which they receive their tokens.
+    /// The Dask package uses it for its cluster's key.
+    #[doc(hidden)]
+    pub fn executor_secret(mut self, secret: Option<String>) -> Self {
+        self.credentials.shared = secret;
         self
     }
 
@@ -517,10 +529,10 @@ impl FleetBuilder {
         let mut task = Task {
             clock,
             controller,
+            secrets: Secrets::new(&*cluster, &self.credentials),
             cluster,
             handle: handle.clone(),
-            #[cfg(feature = "tokens")]
-            tokens: self.tokens,
+            credentials: self.credentials,
             api_ca: self.api_ca,
             numbers,
             owner_state: OwnerState::default(),

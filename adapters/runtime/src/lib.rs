@@ -53,7 +53,10 @@ pub use self::{
         saved_targets::kept_targets,
     },
     pod_names::with_default_pod_names,
-    record::flight::{Steps, open as open_record},
+    record::{
+        flight::{Steps, open as open_record},
+        redact::redacted,
+    },
     reporting::pool_waits::HireReport,
-    task::pool_pods::PodRetention,
+    task::{credentials::SECRET_ENV_VAR, pool_pods::PodRetention},
 };

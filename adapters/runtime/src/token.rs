@@ -3,7 +3,10 @@
 //! too.
 
 use evenkeel_core::{ExecutorId, Name};
-use ring::hkdf::{HKDF_SHA256, Salt};
+use ring::{
+    digest::{SHA256, digest},
+    hkdf::{HKDF_SHA256, Salt},
+};
 use std::fmt::{self, Write};
 
 /// The environment variable that holds an executor's token.
@@ -31,11 +34,10 @@ impl ExecutorTokens {
     /// Returns the executor's token: its id, a dot, and a hex MAC that can be computed only with
     /// the API's token.
     pub fn token_for(&self, executor: ExecutorId) -> String {
-        let mut text = format!("{executor}.");
-        for byte in self.derive_mac(&executor.to_string()) {
-            let _ = write!(text, "{byte:02x}");
-        }
-        text
+        format!(
+            "{executor}.{}",
+            hex(&self.derive_mac(&executor.to_string()))
+        )
     }
 
     /// Derives the executor's MAC using HKDF with SHA-256.
@@ -61,6 +63,19 @@ impl fmt::Debug for ExecutorTokens {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ExecutorTokens").finish_non_exhaustive()
     }
+}
+
+/// Returns the SHA-256 digest of a token in hexadecimal, which may be published.
+pub fn token_digest(token: &[u8]) -> String {
+    hex(digest(&SHA256, token).as_ref())
+}
+
+fn hex(bytes: &[u8]) -> String {
+    let mut text = String::new();
+    for byte in bytes {
+        let _ = write!(text, "{byte:02x}");
+    }
+    text
 }
 
 /// Compares in constant time, so that a token cannot be guessed byte by byte from response times.

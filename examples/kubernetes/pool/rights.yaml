@@ -19,6 +19,9 @@ rules:
 - apiGroups: [""]
   resources: [pods/log]         # to send an executor's output to its user
   verbs: [get]
+- apiGroups: [""]
+  resources: [secrets]          # for the executors' tokens
+  verbs: [create]
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [get, create, update, delete]

@@ -6,14 +6,15 @@ use evenkeel::{
     core::{
         ActionId, Controller, ExecutorId, RequestId, Revision, Span, Time,
         input::{Checkpoint, DesiredChange, DesiredGroup, LeaseResult},
-        observed::{Input, Load, WorkReport},
+        observed::{Input, Load, Outcome, WorkReport},
         operator::{
             marks::{Marks, Patch, Templates},
             probes::{self, Answer, Probes},
             sigterm::Sigterm,
-            tokens::{self, Tokens},
+            tokens::MissingTokens,
         },
         output::{Action, LeaseOperation, Notice, Output, Why},
+        secrets::{Attempt, PendingSecrets},
         work::WorkReply,
     },
     fake::WatchId,
@@ -31,7 +32,7 @@ pub(super) enum Message {
     List(RequestId, Time),
     Watch(RequestId, Revision),
     Patch(Patch),
-    Secret(ExecutorId),
+    Secret(Attempt),
     /// A probe reaches the pod that has its address by then.
     Probe(probes::Request),
     Probed(probes::Request, Answer, Option<Load>),
@@ -54,7 +55,10 @@ pub(super) struct Instance {
     controller: Controller,
     probes: Probes,
     marks: Marks,
-    tokens: Tokens,
+    tokens: MissingTokens,
+    secrets: PendingSecrets,
+    /// The failed creates of Secrets, each with the time of its retry.
+    secret_retries: Vec<(Time, Attempt)>,
     /// The pods with a patch in flight.
     patching: BTreeSet<ExecutorId>,
     next_poll: Time,
@@ -74,7 +78,9 @@ impl Instance {
             controller: Controller::new(plan.config(), FLEET.into()),
             probes: Probes::default(),
             marks: Marks::default(),
-            tokens: Tokens::default(),
+            tokens: MissingTokens::default(),
+            secrets: PendingSecrets::default(),
+            secret_retries: Vec::new(),
             patching: BTreeSet::new(),
             next_poll: Time(0),
         }
@@ -99,7 +105,7 @@ impl Instance {
                 Output::Execute {
                     id, action, why, ..
                 } => {
-                    let request = self.request(now, action);
+                    let request = self.request(action);
                     self.outbox.push(Message::Write(id, why, request));
                 }
                 Output::List { request, .. } => self.outbox.push(Message::List(request, now)),
@@ -114,6 +120,20 @@ impl Instance {
                 }
                 _ => {}
             }
+        }
+        self.send_secrets();
+    }
+
+    /// The probed workers stand for those with `workerIdentity: PodAddress`.
+    fn uses_secrets(&self) -> bool {
+        self.plan.workers != Workers::Probed
+    }
+
+    fn send_secrets(&mut self) {
+        let attempts = self.secrets.take_due(self.controller.snapshot());
+        if self.uses_secrets() {
+            self.outbox
+                .extend(attempts.into_iter().map(Message::Secret));
         }
     }
 
@@ -130,16 +150,15 @@ impl Instance {
         }
     }
 
-    fn request(&self, now: Time, action: Action) -> Request {
+    fn request(&mut self, action: Action) -> Request {
         match action {
             Action::Create {
                 executor, template, ..
             } => {
-                let has_secret =
-                    self.plan.workers != Workers::Probed && self.tokens.fallback(now).is_none();
+                self.secrets.add(executor);
                 Request::Create {
                     name: executor.pod_name(FLEET),
-                    manifest: self.plan.manifest(executor, template, has_secret),
+                    manifest: self.plan.manifest(executor, template, self.uses_secrets()),
                 }
             }
             Action::Delete {
@@ -156,6 +175,10 @@ impl Instance {
     }
 
     pub fn tick(&mut self, now: Time) {
+        for (_, attempt) in self.secret_retries.extract_if(.., |(at, _)| *at <= now) {
+            self.secrets.retry(self.controller.snapshot(), &attempt);
+        }
+        self.send_secrets();
         if self.controller.wake_at().is_some_and(|(at, _)| at <= now) {
             self.observe(now, Input::Wake);
         }
@@ -185,9 +208,6 @@ impl Instance {
             self.send_patch(patch);
         }
         let release: BTreeSet<_> = self.tokens.stranded(now, &snapshot).into_iter().collect();
-        let secrets = self.tokens.start_missing(&snapshot).into_iter();
-        self.outbox
-            .extend(secrets.map(|it| Message::Secret(it.executor)));
         if !release.is_empty() {
             let change = DesiredChange {
                 release,
@@ -207,8 +227,10 @@ impl Instance {
         self.patching.remove(&id);
     }
 
-    pub fn on_secret(&mut self, now: Time, id: ExecutorId, outcome: tokens::Outcome) {
-        self.tokens.finish(now, id, outcome);
+    pub fn on_secret(&mut self, now: Time, attempt: Attempt, outcome: &Outcome) {
+        if let Some(delay) = attempt.retry_after(outcome) {
+            self.secret_retries.push((now.after(delay), attempt));
+        }
     }
 
     pub fn on_probed(

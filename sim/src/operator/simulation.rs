@@ -13,11 +13,12 @@ use evenkeel::{
     core::{
         ExecutorId, Span, Time,
         input::{DesiredGroup, Failure},
-        observed::{Input, Outcome, RecordedState, Reporter, Source, WatchEvent, WorkReport},
+        observed::{
+            Input, Outcome, RecordedState, Refusal, Reporter, Source, WatchEvent, WorkReport,
+        },
         operator::{
             marks::Patch,
             probes::{self, Answer, Drain},
-            tokens,
         },
         output::Why,
     },
@@ -45,6 +46,8 @@ pub(super) struct Simulation {
     pub plan: Plan,
     pub desired: DesiredGroup,
     pub pods: BTreeMap<ExecutorId, Pod>,
+    /// The workers whose Secrets exist.
+    secrets: BTreeSet<ExecutorId>,
     pub instance: Option<Instance>,
     pub outages: Outages,
     /// The API server. The pods above take the place of its scheduler and kubelets.
@@ -92,6 +95,7 @@ impl Simulation {
             },
             rng,
             pods: BTreeMap::new(),
+            secrets: BTreeSet::new(),
             instance: None,
             outages: Outages::default(),
             world,
@@ -304,10 +308,10 @@ impl Simulation {
                     instance.on_patched(patch.executor);
                 }
             }
-            Message::Secret(id) => {
-                let outcome = self.create_secret(id);
+            Message::Secret(attempt) => {
+                let outcome = self.create_secret(attempt.executor);
                 if let Some(instance) = self.instance(incarnation) {
-                    instance.on_secret(now, id, outcome);
+                    instance.on_secret(now, attempt, &outcome);
                 }
             }
             Message::Probe(request) => self.probe(incarnation, request),
@@ -363,7 +367,8 @@ impl Simulation {
             .bind(name, &format!("node-{node}"));
         let metadata = &bound.expect("the pod exists").metadata;
         let template = labels::template_hash(&metadata.labels[labels::TEMPLATE]);
-        let lacks_secret = metadata.annotations.contains_key(labels::TOKEN_DIGEST);
+        let lacks_secret = metadata.annotations.contains_key(labels::TOKEN_DIGEST)
+            && !self.secrets.contains(&id_of(name));
         let pod = Pod::new(template.expect("a hash"), node, lacks_secret);
         self.pods.insert(id_of(name), pod);
     }
@@ -391,17 +396,21 @@ impl Simulation {
         }
     }
 
-    fn create_secret(&mut self, id: ExecutorId) -> tokens::Outcome {
+    fn create_secret(&mut self, id: ExecutorId) -> Outcome {
         if self.now < self.outages.secrets {
-            return tokens::Outcome::Refused("the quota is full".into());
+            return Outcome::Refused(Refusal::Quota("the quota is full".into()));
         }
         if self.now < self.outages.failing_writes {
-            return tokens::Outcome::Failed("the webhook is down".into());
+            return Outcome::Unclear(Failure::Server(500).into());
         }
         if let Some(pod) = self.pods.get_mut(&id) {
             pod.lacks_secret = false;
         }
-        tokens::Outcome::Settled
+        self.secrets.insert(id);
+        Outcome::Done {
+            revision: None,
+            uid: None,
+        }
     }
 
     /// Lets the pod that has the request's address respond, which may be another one than was meant.

@@ -15,6 +15,7 @@ mod library;
 mod quiet;
 mod records;
 mod secured;
+mod tokens;
 
 use evenkeel_tests::{
     cases,
@@ -29,6 +30,7 @@ const CASES: &[(&str, Case)] = cases! {
     ending: nothing_left_at_target_0, nothing_left_after_sigterm, nothing_left_after_a_drain, a_second_ctrl_c;
     records: flight;
     secured: restricted_and_logged;
+    tokens: tokens_are_in_secrets, next_driver_creates_missing_secrets;
     least_rights: without_leases_and_events;
     library: run_file_example;
     bad_config: bad_kubeconfigs, proxy_starts_late;

@@ -54,7 +54,7 @@ async fn fleet_survives_mistakes_and_restores() {
     refuse_an_oversized_spec(&cluster).await;
     detach_an_unlabeled_pod(&cluster, &busy).await;
     survive_a_restore(&mut cluster, &busy).await;
-    fall_back_to_tokens_in_pods(&cluster).await;
+    wait_for_a_quota_on_secrets(&cluster).await;
     cluster.plane.stop_api_server();
     cluster
         .until("it is no longer ready", async || !cluster.is_ready().await)
@@ -307,16 +307,18 @@ async fn survive_a_restore(cluster: &mut Cluster, busy: &Worker) {
         .await;
 }
 
-async fn fall_back_to_tokens_in_pods(cluster: &Cluster) {
+async fn wait_for_a_quota_on_secrets(cluster: &Cluster) {
     crate::restrictions::limit_secrets(cluster, "shop", 0).await;
     cluster
         .until_ok("! kubectl -n shop create secret generic any --dry-run=server")
         .await;
     cluster.sh(&patch(json!({"replicas": 1})));
     cluster
-        .work_until("a worker runs", &[], is_ready_with(1))
+        .until_ok("kubectl -n shop describe fleet tasks | grep 'SecretFailed.*quota'")
         .await;
+    assert_eq!(cluster.workers("shop").await, []);
+    cluster.sh("kubectl -n shop delete quota secrets");
     cluster
-        .until_ok("kubectl -n shop describe fleet tasks | grep 'TokenInPod.*quota'")
+        .work_until("a worker runs", &[], is_ready_with(1))
         .await;
 }

@@ -1,4 +1,4 @@
-//! Tests that a Fleet's pods start wherever a Deployment's would, although they need tokens.
+//! Tests a Fleet's tokens under webhooks, policies and quotas that restrict Secrets.
 
 use crate::{
     apply, assert_has,
@@ -28,7 +28,7 @@ async fn workers_start_under_webhooks_policies_and_quotas() {
         outlast_a_broken_webhook(&cluster),
         avoid_secret_variables(&cluster),
         label_all_objects(&cluster),
-        give_probed_workers_no_secret(&cluster),
+        bind_tokens_to_addresses(&cluster),
     );
     keep_pending_pods_at_a_full_quota(&mut cluster).await;
 }
@@ -57,10 +57,18 @@ async fn outlast_a_broken_webhook(cluster: &Cluster) {
         .until_ok("! kubectl -n shop create secret generic any --dry-run=server")
         .await;
     cluster.sh(&patch(json!({"replicas": 2})));
+    until_event(cluster, "shop", "SecretFailed.*unreachable.evenkeel.dev").await;
+    let tokens =
+        r#"{.items[*].spec.containers[0].env[?(@.name=="EVENKEEL_EXECUTOR_TOKEN")].value}"#;
+    assert_eq!(
+        cluster.sh(&format!("kubectl -n shop get pods -o jsonpath='{tokens}'")),
+        ""
+    );
+    cluster
+        .sh("kubectl delete mutatingwebhookconfigurations,validatingwebhookconfigurations --all");
     cluster
         .work_until("both report", &first, is_ready_with(2))
         .await;
-    until_event(cluster, "shop", "TokenInPod.*unreachable.evenkeel.dev").await;
 }
 
 async fn until_one_worker(cluster: &Cluster, namespace: &str) {
@@ -72,8 +80,10 @@ async fn avoid_secret_variables(cluster: &Cluster) {
     Policy::NoSecretVariables.install(cluster).await;
     Policy::NoSecretVariables.apply_to(cluster, "cis").await;
     cluster.sh(&apply("cis", &on_node("tasks", 1)));
+    until_event(cluster, "cis", "no-secret-variables").await;
+    assert_eq!(cluster.sh("kubectl -n cis get pods -o name"), "");
+    cluster.sh(r#"kubectl -n cis patch fleet tasks --type=merge -p '{"spec": {"workerIdentity": "PodAddress"}}'"#);
     until_one_worker(cluster, "cis").await;
-    until_event(cluster, "cis", "TokenInPod.*no-secret-variables").await;
 }
 
 async fn label_all_objects(cluster: &Cluster) {
@@ -95,9 +105,10 @@ async fn label_all_objects(cluster: &Cluster) {
 }
 
 /// The test's reports come from 127.0.0.1.
-async fn give_probed_workers_no_secret(cluster: &Cluster) {
+async fn bind_tokens_to_addresses(cluster: &Cluster) {
     let mut tasks = on_node("tasks", 1);
     tasks["spec"]["probe"] = json!({"port": free_port()});
+    tasks["spec"]["workerIdentity"] = "PodAddress".into();
     cluster.sh(&apply("probed", &tasks));
     until_one_worker(cluster, "probed").await;
     assert_eq!(cluster.sh("kubectl -n probed get secrets -o name"), "");
@@ -128,7 +139,7 @@ async fn keep_pending_pods_at_a_full_quota(cluster: &mut Cluster) {
     until_event(cluster, "full", "SecretFailed.*quota").await;
     // An edit makes the operator decide about the pods again, before it writes the status.
     cluster.sh("kubectl -n full scale fleet/tasks --replicas=3
-        kubectl -n full wait fleet/tasks --for=jsonpath={.status.replicas}=3 --timeout=120s");
+        kubectl -n full wait fleet/tasks --for=jsonpath={.status.observedGeneration}=2 --timeout=120s");
     let after = cluster.sh(pods);
-    before.lines().for_each(|pod| assert_has(&after, pod));
+    assert_eq!(after, before, "a third pod could not start");
 }

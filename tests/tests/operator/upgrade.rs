@@ -17,8 +17,13 @@ async fn upgrade_replaces_no_pod() {
     let mut cluster = cluster_with_node().await;
     cluster.admin.create_namespace("other").await;
     cluster.sh(&format!("'{released}' crd | kubectl apply -f -"));
+    // The field `drainBy` shows when the server has replaced the schema, unless the release has it.
+    let is_replaced =
+        format!("'{released}' crd | grep drainBy: || ! kubectl explain fleet.spec.drainBy");
     cluster
-        .until_ok("kubectl explain fleet.spec.template && ! kubectl explain fleet.spec.drainBy")
+        .until_ok(&format!(
+            "kubectl explain fleet.spec.template && ({is_replaced})"
+        ))
         .await;
     let version = std::process::Command::new(&released)
         .arg("--version")

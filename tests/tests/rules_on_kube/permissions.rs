@@ -135,13 +135,15 @@ const PERMISSIONS: &[(&str, &str, Trigger, Report)] = &[
 
 /// Permissions with their own test cases: [`log_forbidden`], [`owner_forbidden`],
 /// `events_forbidden` in `events`, and `owners_dropped` in `metadata`.
-const TESTED_ELSEWHERE: [(&str, &str); 6] = [
+const TESTED_ELSEWHERE: [(&str, &str); 7] = [
     ("pods/log", "get"),
     ("deployments", "get"),
     ("events", "create"),
     ("events", "patch"),
     ("events", "list"),
     ("persistentvolumeclaims", "patch"),
+    // `tokens` in the suite `end_to_end`
+    ("secrets", "create"),
 ];
 
 /// Revokes each permission in turn, and checks that the fleet needs it.

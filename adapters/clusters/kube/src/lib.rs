@@ -17,6 +17,7 @@ mod plugin;
 mod pod_events;
 mod prepare;
 mod proxy;
+mod secret;
 mod service_accounts;
 pub mod shared;
 mod transport;
@@ -90,6 +91,7 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 /// - `list`, `watch`, `create`, `get`, `delete` and `patch` on `pods`.
 /// - `get`, `create`, `update` and `delete` on `leases.coordination.k8s.io`, unless the Lease is
 ///   [in a file](Self::with_lease_file).
+/// - `create` on `secrets`, if the executors get tokens.
 /// - `list`, `create`, `get` and `delete` on `persistentvolumeclaims`, if a group uses claims
 ///   (CLAIM), and `patch` to restore their owner (LIVE-3).
 /// - `patch` on `pods/resize`, if a group is resized (SIZE).
@@ -531,6 +533,9 @@ impl Cluster for KubeCluster {
             }
             Request::CreateClaim { name, manifest } => self.create_claim(name, &manifest).await,
             Request::DeleteClaim { name } => self.delete_claim(&self.claim_path(&name)).await,
+            Request::CreateSecret { name, pod, data } => {
+                self.create_secret(&name, pod, &data).await
+            }
             _ => Request::unsupported(),
         }
     }
@@ -543,7 +548,9 @@ impl Cluster for KubeCluster {
     }
 
     fn info(&self) -> ClusterInfo {
-        ClusterInfo::new(format!("namespace {} of {}", self.namespace, self.server))
+        let mut info = ClusterInfo::new(format!("namespace {} of {}", self.namespace, self.server));
+        info.has_secrets = true;
+        info
     }
 
     async fn prepare(&self, request: Request, avoid: &AvoidedNodes) -> Request {

@@ -3,7 +3,7 @@
 use super::{shebang::interpreter_problem, supervisor::Supervisor};
 use evenkeel_api::{labels, quantity::Quantity};
 use evenkeel_port::{
-    PRIVATE_TMPDIR_ENV_VAR,
+    PRIVATE_DIR_ENV_VAR,
     template::{
         FieldPath, command,
         command::{take_field, unused_spec_fields},
@@ -155,11 +155,11 @@ impl Program {
             sets_tmpdir |= name == "TMPDIR";
             env.insert(name.into(), value);
         }
-        let is_requested = env.remove(OsStr::new(PRIVATE_TMPDIR_ENV_VAR)).is_some();
-        let has_private_tmpdir = is_requested && !sets_tmpdir;
+        let is_pooled = env.remove(OsStr::new(PRIVATE_DIR_ENV_VAR)).is_some();
+        let has_private_tmpdir = is_pooled && !sets_tmpdir;
         let argv = ["command", "args"].map(|key| take_field(container, &[key]));
         let argv = argv.iter().filter_map(Value::as_array).flatten();
-        let argv: Vec<_> = argv.map(|arg| expand(&text(arg), &env)).collect();
+        let mut argv: Vec<_> = argv.map(|arg| expand(&text(arg), &env)).collect();
         if argv.is_empty() {
             let known = fields_of("Container").unwrap_or_default();
             let mut keys = container.as_object().into_iter().flat_map(Map::keys);
@@ -179,13 +179,16 @@ impl Program {
                 "cannot be combined with a private working directory (evenkeel.dev/own-folder)";
             return Err(format!("spec.containers[0].workingDir: {message}"));
         }
+        if is_pooled && !has_private_dir {
+            resolve_paths(&mut argv, working_dir.as_deref().unwrap_or(Path::new(".")));
+        }
         Ok(Self {
             container: Container::take_from(container),
             argv,
             env,
             working_dir,
             grace_s,
-            has_private_dir,
+            has_private_dir: has_private_dir || is_pooled,
             has_private_tmpdir,
         })
     }
@@ -268,6 +271,25 @@ impl Program {
             exit_code_path,
             log,
         )
+    }
+}
+
+/// Makes the relative paths in a command absolute, so that it also runs outside `base`. A word
+/// without a slash is a path only if it is an argument that names a file.
+fn resolve_paths(argv: &mut [OsString], base: &Path) {
+    for (index, word) in argv.iter_mut().enumerate() {
+        let (path, has_slash) = (base.join(&*word), word.as_bytes().contains(&b'/'));
+        let is_path = match (index, has_slash) {
+            (0, _) => has_slash,
+            (_, true) => path.exists(),
+            (_, false) => path.is_file(),
+        };
+        if is_path
+            && Path::new(word).is_relative()
+            && let Ok(path) = std::path::absolute(path)
+        {
+            *word = path.into();
+        }
     }
 }
 

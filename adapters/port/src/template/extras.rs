@@ -28,8 +28,10 @@ pub struct Extras {
     pub restart_containers: bool,
     /// The executor's number, if one was assigned.
     pub number: Option<u32>,
-    /// Additional environment variables, such as the executor's token.
+    /// Additional environment variables.
     pub variables: Vec<(&'static str, String)>,
+    /// The environment variables that come from a Secret, each with that Secret's name and key.
+    pub secret_variables: Vec<(&'static str, Name, &'static str)>,
 }
 
 impl Extras {

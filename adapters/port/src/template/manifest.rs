@@ -90,6 +90,13 @@ impl PodTemplate {
                 .map(|text| ("EVENKEEL_EXECUTOR_NUMBER", text)),
         );
         variables.extend(extras.variables.iter().map(|(name, text)| (*name, &**text)));
+        let plain = variables
+            .iter()
+            .map(|(name, value)| json!({"name": name, "value": value}));
+        let secret = extras.secret_variables.iter().map(|(name, secret, key)| {
+            json!({"name": name, "valueFrom": {"secretKeyRef": {"name": &**secret, "key": key}}})
+        });
+        let mut variables: Vec<Value> = plain.chain(secret).collect();
         if !self.injects_env() {
             variables.clear();
         }
@@ -100,7 +107,7 @@ impl PodTemplate {
 }
 
 /// Adds `variables` to the environment of every container and init container.
-fn add_variables(pod: &mut Value, variables: &[(&str, &str)]) {
+fn add_variables(pod: &mut Value, variables: &[Value]) {
     for key in ["initContainers", "containers"] {
         let containers = pod["spec"].get_mut(key).and_then(Value::as_array_mut);
         for container in containers.into_iter().flatten() {
@@ -111,16 +118,13 @@ fn add_variables(pod: &mut Value, variables: &[(&str, &str)]) {
 
 /// Adds `variables` to a container, replacing any of the same name, and sets the default
 /// termination message policy.
-fn configure_container(container: &mut Value, variables: &[(&str, &str)]) {
+fn configure_container(container: &mut Value, variables: &[Value]) {
     // Evenkeel's variables come first, so that the user's can refer to them, as in
     // $(EVENKEEL_GROUP).
-    let managed_env = variables
-        .iter()
-        .map(|(name, value)| json!({"name": name, "value": value}));
     let user_env = container["env"].as_array().into_iter().flatten();
-    let kept = user_env.filter(|entry| variables.iter().all(|(name, _)| entry["name"] != **name));
+    let kept = user_env.filter(|entry| variables.iter().all(|it| entry["name"] != it["name"]));
     if !variables.is_empty() {
-        container["env"] = managed_env.chain(kept.cloned()).collect();
+        container["env"] = variables.iter().chain(kept).cloned().collect();
     }
     let policy = &mut container["terminationMessagePolicy"];
     if policy.is_null() {

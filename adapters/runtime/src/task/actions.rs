@@ -1,9 +1,10 @@
 //! Executes the controller's actions: builds each request, sends it before its deadline, and
 //! reports exactly one result.
 
-use super::{Task, TaskResult, clock::Clock, message::Message, write_permit::WritePermit};
-#[cfg(feature = "tokens")]
-use crate::token::TOKEN_ENV_VAR;
+use super::{
+    Task, TaskResult, clock::Clock, credentials::check_secret, message::Message,
+    write_permit::WritePermit,
+};
 use crate::{diagnostic::Diagnostic, groups::request::extras_for, handle::Event};
 use evenkeel_api::answer::asks_for_restricted;
 use evenkeel_core::{
@@ -14,7 +15,7 @@ use evenkeel_core::{
 };
 use evenkeel_port::AvoidedNodes;
 use evenkeel_port::{
-    Cluster, Observer, PRIVATE_TMPDIR_ENV_VAR, Request, Step, template::Extras, util::lock,
+    Cluster, Observer, PRIVATE_DIR_ENV_VAR, Request, Step, template::Extras, util::lock,
 };
 use tokio::{
     sync::mpsc,
@@ -40,6 +41,8 @@ pub(crate) struct PendingAction {
     deadline: Instant,
     /// The nodes that the pod avoids, if the action creates one.
     avoidance: AvoidedNodes,
+    /// The dry run of the pod's Secret, which must succeed first.
+    secret_check: Option<Request>,
 }
 
 impl PendingAction {
@@ -84,12 +87,19 @@ impl Task {
             self.controller.config(),
         );
         let request = extras.and_then(|extras| self.requests().build(&action, config, &extras));
+        let secret_check = match (&action, &request) {
+            (Action::Create { executor, .. }, Ok(Request::Create { manifest, .. })) => {
+                self.expect_secret(*executor, manifest)
+            }
+            _ => None,
+        };
         let pending = PendingAction {
             id,
             not_after,
             permit: self.write_permits.issue(self.controller.snapshot()),
             deadline: Instant::now() + self.request_timeout(),
             avoidance,
+            secret_check,
         };
         let is_retained =
             (request.as_ref()).is_ok_and(|request| self.retain_pool_pod(&action, request));
@@ -169,11 +179,11 @@ impl Task {
         else {
             return Ok(extras);
         };
-        // A pool's processes serve different users, which must not share temporary files (POOL).
+        // A pool's processes serve different users, which must not share a directory (POOL).
         if self.controller.config().group(group).pool && self.cluster.info().runs_processes {
             extras
                 .variables
-                .push((PRIVATE_TMPDIR_ENV_VAR, "true".to_owned()));
+                .push((PRIVATE_DIR_ENV_VAR, "true".to_owned()));
         }
         extras.protect_from_autoscalers = self.controller.config().shrinking.protect_busy;
         match self.numbers.assign(*executor) {
@@ -182,12 +192,7 @@ impl Task {
             Err(Refusal::Invalid(_)) if !self.numbers.is_in_use() => {}
             Err(refusal) => return Err(refusal),
         }
-        #[cfg(feature = "tokens")]
-        if let Some(tokens) = &self.tokens {
-            extras
-                .variables
-                .push((TOKEN_ENV_VAR, tokens.token_for(*executor)));
-        }
+        self.add_credentials(*executor, &mut extras);
         if let Some(certificates) = &self.api_ca {
             let certificates = certificates.borrow().clone();
             extras.variables.push(("EVENKEEL_CA_PEM", certificates));
@@ -219,6 +224,11 @@ async fn send_before_deadline(
 ) -> Outcome {
     let may_send = |now| now <= pending.not_after && pending.permit.is_valid();
     if may_send(clock.now()) {
+        if let Some(dry_run) = pending.secret_check.clone()
+            && let Some(refusal) = check_secret(cluster, dry_run).await
+        {
+            return Outcome::Refused(refusal);
+        }
         request = cluster.prepare(request, &pending.avoidance).await;
     }
     let now = clock.now();

@@ -3,6 +3,7 @@
 
 pub(crate) mod actions;
 pub(crate) mod clock;
+pub(crate) mod credentials;
 pub(crate) mod disk;
 pub(crate) mod eviction_protection;
 pub(crate) mod lost;
@@ -70,9 +71,8 @@ pub(super) struct Task {
     pub cluster: Arc<dyn Cluster>,
     /// A handle like the engine's, except that it does not keep the fleet alive.
     pub handle: Handle,
-    /// Derives the executors' control API tokens, if the API requires a token.
-    #[cfg(feature = "tokens")]
-    pub tokens: Option<crate::token::ExecutorTokens>,
+    pub credentials: credentials::Credentials,
+    pub secrets: Option<credentials::Secrets>,
     /// The CA certificates with which executors verify the control API.
     pub api_ca: Option<watch::Receiver<String>>,
     pub numbers: Numbers,
@@ -116,6 +116,10 @@ pub(super) enum TaskResult {
     GraceExpired(ExecutorId, Name, Instant),
     /// The retention of a pool's finished pod has to be checked.
     RetentionExpired(evenkeel_core::Uid),
+    /// The result of creating a pod's Secret.
+    Secret(evenkeel_core::secrets::Attempt, Outcome),
+    /// The delay after this failed attempt has passed.
+    RetrySecret(evenkeel_core::secrets::Attempt),
     /// Whether the owner reference was set on all executors.
     OwnerSet(bool),
     /// The result of adding the owner to objects that had none, or `None` if the lease was lost.
@@ -222,6 +226,8 @@ impl Task {
                 self.enable_restricted_pods();
                 pending.complete(outcome, &self.inputs);
             }
+            TaskResult::Secret(attempt, outcome) => self.on_secret_result(attempt, &outcome),
+            TaskResult::RetrySecret(attempt) => self.retry_secret(&attempt),
             TaskResult::RetentionExpired(uid) => self.on_retention_expired(uid),
             TaskResult::OwnerSet(all) => self.owner_state.all_owned &= all,
             TaskResult::OwnerRepaired(Some(result)) => self.on_owner_repaired(result),
@@ -431,6 +437,7 @@ impl Task {
         for output in outputs {
             finished |= self.interpret(output);
         }
+        self.create_secrets();
         if self.controller.snapshot().is_acting() {
             if listed_pods {
                 self.set_owner_references();

@@ -30,6 +30,9 @@ pub type SendCreate<'a> = &'a (dyn Fn(String) -> BoxFuture<'a, Outcome> + Sync);
 pub trait CreateHooks: Send + Sync {
     /// Completes the manifest, and passes it to `send`.
     async fn create(&self, id: ExecutorId, pod: Value, send: SendCreate<'_>) -> Outcome;
+
+    /// Runs `send`, which creates the Secret of a pod, unless the pod needs none.
+    async fn create_secret(&self, send: BoxFuture<'_, Outcome>) -> Outcome;
 }
 
 /// A [`Cluster`] for one fleet that uses the shared watch and the shared request limits.
@@ -122,6 +125,16 @@ impl Cluster for SharedCluster {
     }
 
     async fn submit(&self, request: Request) -> Outcome {
+        // Secrets have their own limit, so that a webhook that hangs for them delays no other write.
+        if let (Some(hooks), Request::CreateSecret { .. }) = (&self.hooks, &request) {
+            let send = async {
+                match self.may_write() {
+                    true => self.direct.submit(request).await,
+                    false => Outcome::Refused(Refusal::TooLate),
+                }
+            };
+            return hooks.create_secret(send.boxed()).await;
+        }
         let (Some(hooks), Request::Create { name, manifest }) = (&self.hooks, &request) else {
             return self.in_turn(self.direct.submit(request)).await;
         };

@@ -1,0 +1,36 @@
+//! Creates the Secrets from which pods read their credentials.
+
+use super::{KubeCluster, transport::encode};
+use evenkeel_api::answer::Write;
+use evenkeel_core::{Name, Uid, observed::Outcome};
+use serde_json::json;
+use std::collections::BTreeMap;
+
+impl KubeCluster {
+    /// Creates a Secret that `pod` owns, so the garbage collector deletes it, and the driver needs no
+    /// permission but `create`. Without a pod, this is a dry run.
+    pub(super) async fn create_secret(
+        &self,
+        name: &str,
+        pod: Option<(Name, Uid)>,
+        data: &BTreeMap<String, String>,
+    ) -> Outcome {
+        let collection = format!("/api/v1/namespaces/{}/secrets", encode(&self.namespace));
+        let dry_run = if pod.is_none() { "&dryRun=All" } else { "" };
+        let owner = pod.map(|(name, uid)| {
+            json!({"apiVersion": "v1", "kind": "Pod", "name": &*name, "uid": uid.to_string()})
+        });
+        let secret = json!({
+            "metadata": {
+                "name": name,
+                "labels": self.object_labels(),
+                "ownerReferences": owner.as_slice(),
+            },
+            // The kubelet does not watch an immutable Secret.
+            "immutable": true,
+            "stringData": data,
+        });
+        let path = self.create_path(&collection) + dry_run;
+        self.write(Write::Create, &path, secret.to_string()).await
+    }
+}
