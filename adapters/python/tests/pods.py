@@ -119,6 +119,11 @@ def test_workers_are_pods(tmp_path: Path) -> None:
     original_pods = workers("Running")
     until(lambda: has_logged("ready"))
     assert set(workers("Running")) <= set(original_pods), "a restart keeps the pods"
+    for pod in original_pods:
+        (container,) = json.loads(kubectl("get", "pod", pod, "-o", "json"))["spec"]["containers"]
+        assert any(word.startswith("tls://") for word in container["command"])
+        (key,) = (item for item in container["env"] if item["name"] == "EVENKEEL_EXECUTOR_SECRET")
+        assert key == {"name": key["name"], "valueFrom": {"secretKeyRef": {"name": f"{pod}-secret", "key": "secret"}}}
     rng, killed = random.Random(7), set[str]()
     for _ in range(4):
         worker = rng.choice(until(lambda: sorted({*workers("Running")} - killed)))
@@ -137,3 +142,4 @@ def test_workers_are_pods(tmp_path: Path) -> None:
     until(lambda: not workers("Running"))
     kubectl("delete", "pod", "notebook")
     until(lambda: not workers())
+    until(lambda: not kubectl("get", "secrets", "-o", "name"))

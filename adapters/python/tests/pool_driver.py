@@ -57,7 +57,7 @@ class PoolDriver:
         self.url = f"{'https' if tls else 'http'}://{address}"
         self.ca_file = directory / "ca.crt" if tls else None
         token = uuid.uuid4().hex
-        group = {"target": target, "pool": True, "command": STANDBY, "inherit_env": "all", "own_folder": True, **keys}
+        group = {"target": target, "pool": True, "command": STANDBY, "inherit_env": "all", **keys}
         fleet = {"fleet": f"warm-{uuid.uuid4().hex[:8]}", "cluster": "process", "groups": {"dask": group}}
         files = {"owner": uuid.uuid4().hex, "ada": token, "users": f"ada {token} {limit}", "pool.json": json.dumps(fleet)}
         for name, text in files.items():

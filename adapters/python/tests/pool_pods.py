@@ -184,7 +184,7 @@ def session(command: list[str]) -> Iterator[Callable[[str], Any]]:
 @pytest.fixture(scope="module", autouse=True)
 def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
     dask, driver = tmp_path_factory.mktemp("dask"), tmp_path_factory.mktemp("driver")
-    rootfs.build(dask, extra_packages=["cryptography"])
+    rootfs.build(dask)
     run("image", "registry.example/dask:1", dask, "--user=1000", "--env=PYTHONPATH=/site", "--env=HOME=/tmp", "--", "python")
     run(ROOT / "adapters/spark/tests/rig/image.sh", SPARK_IMAGE)
     (driver / "bin").mkdir()

@@ -7,7 +7,6 @@ import shutil
 import subprocess
 import sys
 import sysconfig
-from collections.abc import Iterable
 from importlib import metadata
 from pathlib import Path
 
@@ -43,7 +42,7 @@ def collect_files(name: str, found: dict[Path, str]) -> dict[Path, str]:
     return found
 
 
-def build(root: Path, extra_packages: Iterable[str] = ()) -> None:
+def build(root: Path) -> None:
     """Populates `root`: Python at the same path as on this machine, packages in `/site`, and commands in `/bin`."""
     python, command = Path(sys.executable).resolve(), Path(dask_evenkeel.find_command())
     stdlib = Path(sysconfig.get_path("stdlib"))
@@ -52,8 +51,7 @@ def build(root: Path, extra_packages: Iterable[str] = ()) -> None:
     copy(str(command), str(root / "bin/evenkeel"))
     shutil.copytree(stdlib, root / stdlib.relative_to("/"), copy_function=copy, ignore=EXCLUDED)
     packages = collect_files("distributed", {Path(dask_evenkeel.__file__).parent: "dask_evenkeel"})
-    for name in extra_packages:
-        collect_files(name, packages)
+    collect_files("cryptography", packages)
     for path, name in packages.items():
         if path.is_dir():
             shutil.copytree(path, root / "site" / name, copy_function=copy, ignore=EXCLUDED)

@@ -20,7 +20,6 @@ from dask.system import CPU_COUNT
 from distributed import Adaptive, Client, KilledWorker, Worker, get_client, wait
 from distributed.core import Status
 from distributed.diagnostics.plugin import Environ, UploadDirectory
-from distributed.security import Security
 from sortedcontainers import SortedDict  # type: ignore[import-untyped]
 
 from conftest import Gate, until
@@ -275,8 +274,6 @@ def test_connections_are_encrypted(make_cluster: MakeCluster) -> None:
     with Client(cluster) as client:
         assert cluster.scheduler_address.startswith("tls://")
         assert client.submit(lambda: get_client().submit(sum, [1, 2]).result()).result(timeout=60) == 3
-    with pytest.raises(ValueError, match="from a Secret"):
-        make_cluster(0, image="dask:1", scheduler_options={"dashboard_address": ":0", "security": Security.temporary()})
 
 
 def test_accepts_local_cluster_arguments(make_cluster: MakeCluster, tmp_path: Path) -> None:
@@ -300,7 +297,7 @@ def test_accepts_local_cluster_arguments(make_cluster: MakeCluster, tmp_path: Pa
     with Client(cluster) as client:
         (seen,) = set(client.run(inspect_worker).values())
         assert seen == ("by settings", False, 2, 1 << 30, seen[4], True)
-        assert all(address.startswith("tcp://127.0.0.1:") for address in client.run(os.getpid))
+        assert all(address.startswith("tls://127.0.0.1:") for address in client.run(os.getpid))
     for invalid in ({"imagined": 1}, {"security": "yes"}, {"processes": False}):
         with pytest.raises((TypeError, ValueError), match=next(iter(invalid))):
             make_cluster(0, **invalid)

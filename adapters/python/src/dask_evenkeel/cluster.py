@@ -17,19 +17,19 @@ from distributed.security import Security
 from distributed.system import MEMORY_LIMIT
 from distributed.utils import format_dashboard_link, silence_logging_cmgr
 
-from dask_evenkeel import arguments
+from dask_evenkeel import arguments, isolation
 from dask_evenkeel.base import GROUP, REQUEST_ERRORS, logger
 from dask_evenkeel.command import CommandError, Run
 from dask_evenkeel.dashboard import Dashboard
+from dask_evenkeel.dashboard_token import TokenGuard
 from dask_evenkeel.directory import ClusterDirectory
 from dask_evenkeel.fleet import AsyncFleet
-from dask_evenkeel.isolation import LOOPBACK, isolate
 from dask_evenkeel.lifecycle import AWAITED, FAILURES, NAME
 from dask_evenkeel.pending import PendingWorkers, WorkersFailed
 from dask_evenkeel.pool import Pool
 from dask_evenkeel.scaling import Scaling, memory_per_worker, validate_count
 from dask_evenkeel.scheduler import EvenkeelScheduler
-from dask_evenkeel.workers import Workers, reject_in_memory_keys, worker_environment
+from dask_evenkeel.workers import Workers, pod_environment, worker_environment
 
 __all__ = [
     "AWAITED",
@@ -58,7 +58,8 @@ class EvenkeelCluster(Scaling, PendingWorkers):
     """A Dask cluster of local processes, of pods (with `image` or `template`), or of workers hired from a `pool`.
 
     A worker that dies is replaced. Scaling down moves its results to other workers first. The workers exit when this
-    process does, even if it is killed.
+    process does, even if it is killed. The scheduler and the workers require a TLS key that the cluster generates, and the
+    dashboard requires the token in `dashboard_link`, unless you pass `security=False`.
 
     >>> cluster = EvenkeelCluster(n_workers=4)
     >>> client = cluster.get_client()
@@ -71,8 +72,7 @@ class EvenkeelCluster(Scaling, PendingWorkers):
     image, cpu, memory, threads_per_worker, env, resources, worker_args, template, keys
         The specification of each worker; see `Workers`.
     pool
-        A pool of executors that have already imported Dask: its name on this machine, its URL, or a `Pool`. With a URL,
-        the cluster uses TLS with a key of its own and serves its dashboard on loopback, unless `security=False`.
+        A pool of executors that have already imported Dask: its name on this machine, its URL, or a `Pool`.
     namespace, context
         Where the pods run. The defaults come from the kubeconfig or, inside a cluster, from this program's pod.
     name
@@ -84,7 +84,7 @@ class EvenkeelCluster(Scaling, PendingWorkers):
     silence_logs
         The minimum level of Dask's log messages to show. None or False shows all of them.
     like_local
-        Any other argument of Dask's `LocalCluster`, such as `host`, `security=True`, `dashboard_address`, `memory_limit` or
+        Any other argument of Dask's `LocalCluster`, such as `host`, `security`, `dashboard_address`, `memory_limit` or
         `local_directory`. See docs/python/dask.md for the unsupported ones.
     """
 
@@ -130,8 +130,9 @@ class EvenkeelCluster(Scaling, PendingWorkers):
         interval = like_local.pop("scheduler_sync_interval", 1)
         security = {**like_local, **(like_local.get("scheduler_kwargs") or {}), **(scheduler_options or {})}.get("security")
         self._scheduler_options = arguments.for_scheduler(like_local, scheduler_options or {})
-        if pool and pool.is_shared and security is not False:
-            self._scheduler_options = isolate(self._scheduler_options)
+        self._is_protected = security is not False
+        if self._is_protected:
+            self._scheduler_options = isolation.isolate(self._scheduler_options, is_pool_shared=bool(pool and pool.is_shared))
         if isinstance(worker_args, str):
             raise TypeError("worker_args must be a list such as ['--lifetime', '1h'], not a string")
         workers = Workers(
@@ -157,6 +158,7 @@ class EvenkeelCluster(Scaling, PendingWorkers):
         self.scheduler: EvenkeelScheduler = None  # type: ignore[assignment]
         #: The scheduler's security settings, which clients of this cluster use too.
         self.security: Security | None = None
+        self._guard: TokenGuard | None = None
         self._directory: ClusterDirectory | None = None
         self._run: Run | None = None
         self._api: AsyncFleet | None = None
@@ -194,11 +196,13 @@ class EvenkeelCluster(Scaling, PendingWorkers):
 
     @property
     def dashboard_link(self) -> str:
-        """The URL of the scheduler's dashboard."""
+        """The URL of the scheduler's dashboard, with the token that it requires."""
         server: Any = self.scheduler and self.scheduler.http_server
-        if server and server.address == LOOPBACK:  # Dask assumes the scheduler's host
-            return str(format_dashboard_link(LOOPBACK, server.port))
-        return str(super().dashboard_link)
+        if server and server.address == isolation.LOOPBACK:  # Dask assumes the scheduler's host
+            link = str(format_dashboard_link(isolation.LOOPBACK, server.port))
+        else:
+            link = str(super().dashboard_link)
+        return f"{link}{'&' if '?' in link else '?'}token={self._guard.token}" if link and self._guard else link
 
     # Startup and shutdown
 
@@ -219,10 +223,12 @@ class EvenkeelCluster(Scaling, PendingWorkers):
                 if options.get("host") is None and not options.get("interface"):
                     options["host"] = "127.0.0.1"
                 self._network = arguments.network(options)
-            self.scheduler = await EvenkeelScheduler(self._termination_of, lambda: sum(self._targets.values()), **options)
+            scheduler = EvenkeelScheduler(self._termination_of, lambda: sum(self._targets.values()), **options)
+            if self._is_protected:
+                self._guard = TokenGuard(scheduler.http_server, scheduler.http_application, options.get("http_prefix", "/"))
+            self.scheduler = await scheduler
             self.security = security = self.scheduler.security
-            if self._are_pods:
-                reject_in_memory_keys(security)
+            isolation.register(self.scheduler.address, security)
             self.scheduler_comm = rpc(self.scheduler.address, connection_args=security.get_connection_args("client"))
             await self._run_fleet()
             await super()._start()
@@ -276,7 +282,7 @@ class EvenkeelCluster(Scaling, PendingWorkers):
 
     async def _run_fleet(self) -> None:
         arguments = ["--context", self._context] if self._context else []
-        env = None if self._are_pods else worker_environment(self.scheduler.security)
+        env = (pod_environment if self._are_pods else worker_environment)(self.scheduler.security)
         self._directory = self._directory or ClusterDirectory()
         starting = asyncio.ensure_future(asyncio.to_thread(Run, self._directory.path, self._fleet_file(), arguments, env))
         try:
@@ -343,6 +349,7 @@ class EvenkeelCluster(Scaling, PendingWorkers):
             # An unreachable Kubernetes cluster may take longer. The command then keeps retrying after this process exits.
             has_exited = await _wait_for_exit(self._run, 60)
         if self.scheduler:
+            isolation.unregister(self.scheduler.address)
             await self.scheduler.close()
         if self._directory and has_exited:
             self._directory.remove()

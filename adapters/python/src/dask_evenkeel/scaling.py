@@ -214,9 +214,6 @@ class Scaling(Demand):
         group = Workers(**{"planned_memory": memory_per_worker(validate_count(n_workers)), **workers})
         if group.are_pods != self._are_pods:
             raise ValueError("a cluster cannot mix processes and pods")
-        is_protected = self.security is not None and self.security.require_encryption
-        if group.pool and group.pool.is_shared and group.pool is not default_group.pool and not is_protected:
-            logger.warning("other users of the pool can connect to this cluster; create it with that pool, or with security=True")
         return self.sync(self._add_group, name, validate_count(n_workers), group)
 
     async def _add_group(self, name: str, target: int, workers: Workers) -> None:

@@ -17,6 +17,7 @@ from distributed.security import Security
 from distributed.system import MEMORY_LIMIT
 
 from dask_evenkeel.config import CONFIG_VARIABLE, RESTORE_PICKLED, serialize_config
+from dask_evenkeel.isolation import LOOPBACK, pod_config, tls_config
 from dask_evenkeel.pool import Pool
 from dask_evenkeel.standby import STARTUP_ENV
 
@@ -24,6 +25,8 @@ from dask_evenkeel.standby import STARTUP_ENV
 GRACE_PERIOD = 2
 #: The close reason that makes a worker restart in place.
 RESTART_REASON = "evenkeel-restart"
+#: The variable that the `evenkeel` command passes on to each pod in a Secret.
+SECRET_VARIABLE = "EVENKEEL_EXECUTOR_SECRET"  # noqa: S105
 #: All workers must share one hash seed, as they do under a nanny, because Dask partitions data by hash.
 HASH_SEED = STARTUP_ENV["PYTHONHASHSEED"]
 
@@ -33,6 +36,8 @@ HASH_SEED = STARTUP_ENV["PYTHONHASHSEED"]
 WORKER = f"""
 import atexit, gc, os, signal, sys, yaml
 signal.signal(signal.SIGTERM, lambda *_: os._exit(143))  # until Dask installs its handler; PID 1 ignores SIGTERM by default
+if {SECRET_VARIABLE!r} in os.environ:
+    os.environ[{CONFIG_VARIABLE!r}] = os.environ.pop({SECRET_VARIABLE!r})
 gc.disable()  # imports dominate startup; disabling GC and using the C YAML loader shortens them by a sixth
 safe, fast = yaml.SafeLoader, getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 yaml.SafeLoader = fast
@@ -221,8 +226,8 @@ class Workers:
             command += network
         if not self.are_pods and not any(item.startswith("--dashboard") for item in arguments):
             command.append("--no-dashboard")  # a dashboard doubles the startup time; `LocalCluster` omits it too
-        if self.pool and not any(item.startswith("--dashboard-address") for item in arguments):
-            command += ["--dashboard-address", "127.0.0.1:0"]  # Dask always serves HTTP there, without authentication
+        if not any(item.startswith("--dashboard-address") for item in arguments):
+            command += ["--dashboard-address", f"{LOOPBACK}:0"]  # Dask always serves HTTP there, without authentication
         # The fleet's registration timeout applies by then. The value is high because plugins may install packages at startup.
         command += ["--name", "$(EVENKEEL_EXECUTOR_ID)", "--death-timeout", "600"]
         if self.threads is not None:
@@ -288,8 +293,14 @@ class Workers:
 def worker_environment(security: Security) -> dict[str, str]:
     """Returns the environment for workers: this process's variables, plus its Dask config, certificates and module path."""
     path = os.pathsep.join(os.path.abspath(directory) for directory in sys.path)
-    settings = {"comm": _tls_config(security), "worker": _preloads()}
+    settings = {"comm": tls_config(security), "worker": _preloads()}
     return {**os.environ, "PYTHONPATH": path, CONFIG_VARIABLE: serialize_config({"distributed": settings})}
+
+
+def pod_environment(security: Security) -> dict[str, str]:
+    """Returns the environment for an `evenkeel` command whose workers are pods: this process's variables, plus their key."""
+    config = pod_config(security)
+    return {**os.environ, SECRET_VARIABLE: config} if config else dict(os.environ)
 
 
 def _preloads() -> dict[str, Any]:
@@ -310,24 +321,3 @@ def _parse_cpu(cpu: float | str) -> float:
     """Parses a Kubernetes CPU quantity, such as "500m"."""
     text = str(cpu).strip()
     return float(text[:-1]) / 1000 if text.endswith("m") else float(text)
-
-
-def reject_in_memory_keys(security: Security) -> None:
-    """Raises an error for in-memory TLS keys, which would be readable in the pod spec if they were passed to pods."""
-    if "\n" in (security.get_tls_config_for_role("worker")["key"] or ""):
-        raise ValueError(
-            "pods need certificate files: mount them from a Secret with `template`, "
-            "and pass worker_args=['--tls-ca-file', …, '--tls-cert', …, '--tls-key', …]"
-        )
-
-
-def _tls_config(security: Security) -> dict[str, Any]:
-    """Returns a worker's TLS config for a scheduler that uses `security`. Each certificate is a file path or PEM text."""
-    tls = security.get_tls_config_for_role("worker")
-    if not tls["cert"]:
-        return {}
-    ca, cert, key = (
-        item if not item or "\n" in item else os.path.abspath(item) for item in (tls["ca_file"], tls["cert"], tls["key"])
-    )
-    files = {"ca-file": ca, "ciphers": tls["ciphers"], "worker": {"cert": cert, "key": key}}
-    return {"require-encryption": security.require_encryption, "tls": files}
