@@ -314,9 +314,9 @@ def test_scale_down_lowers_the_target_of_the_workers_own_group(make_cluster: Mak
     assert (cluster.target(), cluster.target("large")) == (1, 0)
 
 
-def test_a_shared_pool_without_tls_logs_a_warning(make_cluster: MakeCluster, caplog: pytest.LogCaptureFixture) -> None:
-    make_cluster(0).add_worker_group("hired", 0, pool="http://127.0.0.1:1")
-    assert "other users of the pool can connect" in caplog.text
+def test_a_protocol_without_tls_logs_a_warning(make_cluster: MakeCluster, caplog: pytest.LogCaptureFixture) -> None:
+    assert make_cluster(0, protocol="tcp").scheduler_address.startswith("tcp://")
+    assert "anyone who can reach this cluster" in caplog.text
 
 
 def test_groups_have_separate_specs_and_targets(make_cluster: MakeCluster) -> None:
