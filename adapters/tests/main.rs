@@ -29,6 +29,7 @@ mod on_fake;
 mod owner_on_fake;
 mod pool;
 mod pool_pods_on_fake;
+mod quota_on_fake;
 mod ready;
 mod restricted_on_fake;
 mod rollouts_on_fake;

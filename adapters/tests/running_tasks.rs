@@ -276,6 +276,23 @@ async fn a_task_leaves_a_lost_executor_whose_connection_stays_open() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_task_leaves_a_silent_node_as_soon_as_kubernetes_notices() {
+    let mut engine = Engine::new(&[("a", 1)]).await;
+    engine.connect_all(1);
+    let task = hang_on_first(&engine.workers);
+    wait(5).await;
+    engine.cluster.world(|world| {
+        let node = world.pod(&pod(1)).and_then(|it| it.spec.node_name.clone());
+        assert!(world.silence_node(&node.expect("the pod has a node")));
+    });
+    let begin = Instant::now();
+    assert_eq!(result(task).await.expect("a result"), id(2));
+    assert!(begin.elapsed().as_secs() < 60, "{:?}", begin.elapsed());
+    wait(120).await;
+    assert_eq!(engine.losses(), [(id(1), Cause::NodeLost)]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_reconnect_replaces_the_connection_and_repeats_its_task() {
     let mut engine = Engine::new(&[("a", 1)]).await;
     let old = engine.connect(1);

@@ -125,6 +125,7 @@ impl fmt::Display for Finding {
                 format!("the target of {group} exceeds the range of executor ids")
             }
             Self::Stuck(id) => format!("{id} is stuck"),
+            Self::NodeUnreachable(id) => format!("the node of {id} is unreachable"),
             Self::SuspiciousLoss => "too many executors are missing at once".to_owned(),
             Self::RevisionWentBack => "the cluster has reverted to an older state".to_owned(),
             Self::Undecodable(name) => format!("{name} can't be decoded"),

@@ -199,7 +199,7 @@ pub enum Notice {
     /// A problem was resolved.
     Cleared(Finding),
     /// The failure budget is exhausted: no executors are created until the engine resumes the fleet
-    /// (FAIL-1).
+    /// or, without a budget of the user's, until the failures have expired (FAIL-1).
     Halted,
     /// A group entered or left backoff. During backoff, after repeated startup failures, executors
     /// are tried one at a time (FAIL-2).

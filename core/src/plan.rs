@@ -31,6 +31,13 @@ pub struct Plan {
     pub rolls: BTreeMap<Group, Vec<ExecutorId>>,
     /// Executors that a rollout releases, each with its group (ROLL).
     pub rolled: Vec<(ExecutorId, Group)>,
+    /// New executors that get their ids now. A later plan has their creates, after another group's
+    /// (GROW-2).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub deferred: Vec<Decision>,
+    /// Groups that wait for quota, and try a create now because another group wants to grow (GROW-2).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub quota_turns: Vec<Group>,
     /// The round-robin cursor: the last group that was allocated a new executor. The next round
     /// starts after it (GROW-2).
     pub dealt: Option<Group>,
@@ -52,6 +59,8 @@ impl Plan {
             && self.released.is_empty()
             && self.rolls.is_empty()
             && self.rolled.is_empty()
+            && self.deferred.is_empty()
+            && self.quota_turns.is_empty()
     }
 }
 
@@ -124,8 +133,8 @@ pub struct GroupStatus {
     pub target: u64,
     /// The number of executors that count toward the target (GROW-1). Shown as `current`.
     pub counting: u64,
-    /// The number of current executors that are registered (with `engine: none`, running). During a
-    /// rollout, their pods must also be Ready. Shown as `ready`.
+    /// The number of current executors that are registered (with `engine: none`, running), and
+    /// whose nodes are reachable. During a rollout, their pods must also be Ready. Shown as `ready`.
     pub serving: u64,
     /// The number of executors in each class, excluding those that are gone.
     pub by_class: BTreeMap<Class, u64>,
@@ -207,6 +216,9 @@ pub enum Finding {
     StrayAnswer,
     /// A later incarnation is managing this fleet (SEE-3).
     Superseded,
+    /// The cluster has lost contact with the executor's node. The executor does not count as ready,
+    /// but it may still be running, and may return (SEE-1).
+    NodeUnreachable(ExecutorId),
 }
 
 /// A problem that the runtime detects outside the controller. Unlike a [`Finding`], it causes no

@@ -158,7 +158,7 @@ reasons! {
         RolloutPaused => None,
         /// The cluster refuses the group's executors because it has no resources for them (FAIL-3).
         NoCapacity => Some(Unmet::NotPermitted),
-        /// With `engine: none`, the cluster has lost contact with the executor (SEE-1).
+        /// The cluster has lost contact with the executor or its node (SEE-1).
         StateUnknown => Some(Unmet::WaitingForRegistration),
         /// The worker is busy, and its rollout or move already drains `max_draining` others (SERVICE).
         MaxDraining => None,

@@ -216,7 +216,7 @@ fn rules_for_notice(notice: &Notice) -> Vec<Rule> {
             rules
         }
         Notice::Raised(finding) | Notice::Cleared(finding) => match finding {
-            Finding::MalformedPod(_) => vec![Rule::See1],
+            Finding::MalformedPod(_) | Finding::NodeUnreachable(_) => vec![Rule::See1],
             Finding::RevisionWentBack => vec![Rule::See2],
             Finding::GhostPod(_) | Finding::Superseded | Finding::IllegalState(_) => {
                 vec![Rule::See3]

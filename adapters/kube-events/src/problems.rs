@@ -162,7 +162,9 @@ fn subject_of(finding: &Finding) -> Option<String> {
         Finding::UnknownGroup(group) | Finding::TargetTooLarge(group) => {
             Some(format!("group {group}"))
         }
-        Finding::UnknownExecutor(executor) | Finding::Stuck(executor) => Some(executor.to_string()),
+        Finding::UnknownExecutor(executor)
+        | Finding::Stuck(executor)
+        | Finding::NodeUnreachable(executor) => Some(executor.to_string()),
         Finding::Refused { verb, .. } => Some(verb.to_string()),
         _ => None,
     }

@@ -369,6 +369,10 @@ pub const fn finding(finding: &Finding) -> (&'static str, &'static str) {
              its grace period",
             "check for a finalizer, a dead node or a failing request",
         ),
+        Finding::NodeUnreachable(_) => (
+            "the cluster has lost contact with the executor's node",
+            "check the node; Kubernetes evicts the pod unless the node returns",
+        ),
         Finding::SuspiciousLoss => (
             "a list is missing half or more of the fleet; a second list will confirm or \
              refute it",
@@ -448,7 +452,7 @@ const REASONS: [Unmet; 22] = [
 ];
 
 /// Returns one finding of each kind.
-fn findings() -> [Finding; 15] {
+fn findings() -> [Finding; 16] {
     use evenkeel_core::{ExecutorId, input::Failure};
 
     let name = || "x".into();
@@ -472,6 +476,7 @@ fn findings() -> [Finding; 15] {
         },
         Finding::StrayAnswer,
         Finding::Superseded,
+        Finding::NodeUnreachable(executor),
     ]
 }
 

@@ -85,6 +85,26 @@ impl Config {
         self.rules_version >= 3
     }
 
+    /// GROW-2: the creates of all groups raced for a quota.
+    pub(crate) fn shares_quota(&self) -> bool {
+        self.rules_version >= 4
+    }
+
+    /// FAIL-1: every halt lasted until the engine resumed the fleet.
+    pub(crate) fn expires_halts(&self) -> bool {
+        self.rules_version >= 4
+    }
+
+    /// SEE-1: an executor on an unreachable node stayed ready, and caused no finding.
+    pub(crate) fn reports_unreachable_nodes(&self) -> bool {
+        self.rules_version >= 4
+    }
+
+    /// SHRINK-2: a running executor that had not registered stayed until `register_timeout`.
+    pub(crate) fn removes_unregistered_executors(&self) -> bool {
+        self.rules_version >= 4
+    }
+
     /// LIVE-2: the checkpoint had no suspension, releases or kills, and a write of it that failed
     /// was assumed to have had no effect.
     pub(crate) fn saves_orders(&self) -> bool {

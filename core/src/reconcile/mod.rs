@@ -196,6 +196,10 @@ impl<'a> Planner<'a> {
                 planner.wake_at(at, WakeReason::Quota);
             }
         }
+        if snapshot.budget.halted && config.halt_can_expire() {
+            let expiry = snapshot.budget.next_expiry(config.failing.failure_window);
+            planner.wake_at(expiry, WakeReason::Probe);
+        }
         if let Some((at, _, reason)) = snapshot.index.deadlines.get_min() {
             planner.wake_at(*at, *reason);
         }

@@ -61,9 +61,10 @@ impl Planner<'_> {
             _ => Reason::WaitingForRegistration,
         };
         let unknown = match self.config.engine {
-            EngineMode::None => tally.unready.min(tally.count_of(Class::Unknown)),
+            EngineMode::None => tally.count_of(Class::Unknown),
             _ => 0,
         };
+        let unknown = tally.unready.min(unknown + tally.unreachable);
         // With `engine: none`, this includes pods that have not been Ready for `healthy_after`.
         let waiting = tally.unready + unavailable.silent + unavailable.started;
         for (reason, executors) in [

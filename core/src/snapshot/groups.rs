@@ -11,6 +11,7 @@ use crate::{
             hold::{Hold, Rejections},
         },
         gang::Gang,
+        grow::fair_quota::QuotaTurn,
         more::{ExtraResources, refused::MemorySizes},
         next::TemplateSelection,
         service::ServiceState,
@@ -84,6 +85,8 @@ counters! {
     /// Executors that count, are running or unknown, and have not registered (with `engine: none`:
     /// are not healthy yet).
     Unready => unready,
+    /// Executors in `unready` whose node the cluster cannot reach (SEE-1).
+    Unreachable => unreachable,
     /// Executors that no longer count, but whose pod is not gone yet.
     Leaving => leaving,
     /// Leaving executors that may still be running: not seen finished, and not terminating without
@@ -231,6 +234,8 @@ pub(crate) struct GroupState {
     /// FAIL-3: the group's limit on creates in flight after a hold for its quota or namespace. It
     /// starts at 1 and grows with each success, so that few creates are wasted on a full quota.
     pub slow_start: Option<u32>,
+    /// GROW-2: what decides whether the group's creates go before those of other groups.
+    pub quota_turn: QuotaTurn,
     /// FAIL-3: the rejected creates since the last successful one.
     pub rejections: Rejections,
     /// GROW-4 (fixed ramp): the start time of the current batch and the number of creates issued in

@@ -73,6 +73,12 @@ impl RemovalCandidates {
         matches!(rank, Rank::Queued | Rank::Unscheduled).then_some(*id)
     }
 
+    /// Returns whether an executor has been running since `moment` without ever registering.
+    pub fn has_unregistered_since(&self, moment: Moment) -> bool {
+        let oldest = self.victims.get_max();
+        oldest.is_some_and(|(rank, since, _)| *rank == Rank::Unregistered && since.0 <= moment)
+    }
+
     /// Returns idle executors, ordered by lowest `keep`, then longest idle. For each `keep` value,
     /// iteration stops after the first executor that has been idle for less than `timeout`, because
     /// the rest have been idle for even less.
@@ -129,6 +135,8 @@ pub(crate) struct IndexKeys {
     /// SEE-5, END-1: whether the executor's write or termination has taken long enough to raise a
     /// `Stuck` finding.
     pub stuck: bool,
+    /// SEE-1: whether the executor has a `NodeUnreachable` finding.
+    pub unreachable: bool,
     /// CLAIM: the claims that the executor holds while its pod exists or may exist.
     pub claims: Vec<Name>,
     /// GROW-7: whether the executor is running on a node and counts toward the target.
@@ -286,7 +294,8 @@ impl<S: Scope> Reducer<'_, S> {
             at.is_some_and(|at| at <= now)
         };
         let retry_at = executor.create_retry_at();
-        let retry_at = retry_at.filter(|_| id.incarnation == self.leadership.incarnation);
+        let is_own = id.incarnation == self.leadership.incarnation;
+        let retry_at = retry_at.filter(|_| is_own);
         let create = due_at(retry_at, WakeReason::Retry);
         due_at(executor.write.non_create_retry_at(), WakeReason::Retry);
         let relist = self.relist_needed_at(id, executor);
@@ -321,7 +330,7 @@ impl<S: Scope> Reducer<'_, S> {
         IndexKeys {
             group_keys: GroupKeys {
                 counter_flags,
-                victim: victim_key(config, executor),
+                victim: victim_key(config, executor, is_own),
                 idle: idle_key(config, executor),
                 outdated: executor.outdated && is_ready,
                 out_of_service: executor.outdated && counts && executor.is_out_of_service(config),
@@ -339,6 +348,7 @@ impl<S: Scope> Reducer<'_, S> {
             relist: relist || stuck,
             released_pending: is_released_pending(config, executor, class),
             stuck: stuck || (overdue && executor.has_ended()),
+            unreachable: executor.is_unreachable(),
             running: counts && class == Some(Class::Running) && executor.node.is_some(),
             claims: match executor.pod {
                 Pod::Gone => Vec::new(),
@@ -417,7 +427,10 @@ fn counter_flags(
             counter_flags.add(counter, !executor.is_registered());
             counter_flags.add(Counter::Queued, executor.is_queued());
         }
-        _ => counter_flags.add(Counter::Unready, !healthy),
+        _ => {
+            counter_flags.add(Counter::Unready, !healthy);
+            counter_flags.add(Counter::Unreachable, executor.is_unreachable());
+        }
     }
     counter_flags
 }

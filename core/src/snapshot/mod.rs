@@ -386,8 +386,9 @@ impl Snapshot {
             .collect();
         scan.nodes.clear_running();
         scan.findings = Findings::default();
-        let stuck = |finding: &&Finding| matches!(finding, Finding::Stuck(_));
-        let others = self.findings.iter().filter(|finding| !stuck(finding));
+        let is_derived =
+            |it: &Finding| matches!(it, Finding::Stuck(_) | Finding::NodeUnreachable(_));
+        let others = self.findings.iter().filter(|it| !is_derived(it));
         scan.findings.extend(others.cloned());
         let claims = &mut scan.claims;
         (claims.free, claims.lost, claims.shared) = Default::default();
@@ -412,6 +413,7 @@ impl Snapshot {
             scan.groups.change(group, |copy| {
                 (copy.used, copy.service) = (state.used, state.service);
                 copy.rollout_progress_at = state.rollout_progress_at;
+                copy.quota_turn = state.quota_turn;
             });
         }
         match scan == *self {
@@ -588,6 +590,7 @@ impl Reducer<'_> {
         while let Some(group) = self.budget.expire_one(at, window) {
             self.uncount_failure(&group);
             self.refresh_group(&group);
+            self.lift_expired_halt();
         }
         if at > before {
             self.advance_gangs(before);

@@ -599,7 +599,7 @@ impl SerializeStruct for Fields<'_, '_> {
         value: &T,
     ) -> SerializeResult {
         // The config is the same in all states, and the explored cluster has no quota.
-        if matches!(key, "config" | "quota_updated_at") {
+        if matches!(key, "config" | "quota_updated_at" | "peak") {
             return Ok(());
         }
         let Some(struct_name) = self.struct_name else {

@@ -15,6 +15,7 @@ mod exclusive_claims;
 pub mod executor;
 mod executor_limit;
 mod fact;
+mod fair_quota;
 pub mod ground_truth;
 mod justified_deletes;
 mod labels_and_owner;
@@ -341,6 +342,7 @@ pub fn all_invariants() -> Vec<Box<dyn Invariant>> {
         Box::<drain_deadlines::DrainDeadlines>::default(),
         Box::<orders_survive::OrdersSurvive>::default(),
         Box::<convergence::Convergence>::default(),
+        Box::<fair_quota::FairQuota>::default(),
         Box::<no_halt_after_work::NoHaltAfterWork>::default(),
         Box::<busy_executors_stay::BusyExecutorsStay>::default(),
         Box::<no_phantom_executors::NoPhantomExecutors>::default(),

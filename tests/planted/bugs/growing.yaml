@@ -338,3 +338,12 @@ replaced-before-the-delete-is-answered:
     - file: core/src/rules/grow/mod.rs
       text: self.may_still_start() &&
       becomes: self.may_still_start() && !PLANTED &&
+
+growth-takes-the-quota:
+  rule: GROW-2
+  what: a group grows before another group's first executor or replacement has tried the quota
+  found-by: [scenarios, L6]
+  edits:
+    - file: core/src/rules/grow/plan.rs
+      text: if preferred.is_empty() {
+      becomes: if preferred.is_empty() || PLANTED {

@@ -229,3 +229,12 @@ altered-pod-ignored:
     - file: core/src/rules/see/altered.rs
       text: view.age_ms <= max_age(at))
       becomes: view.age_ms <= max_age(at)) && !PLANTED
+
+unreachable-is-ready:
+  rule: SEE-1
+  what: an executor on an unreachable node counts as ready
+  found-by: [scenarios]
+  edits:
+    - file: core/src/snapshot/record/mod.rs
+      text: _ if self.is_unreachable() => false,
+      becomes: _ if self.is_unreachable() && !PLANTED => false,

@@ -42,10 +42,10 @@ late-protection:
   found-by: [scenarios, S12]
   edits:
     - file: core/src/rules/shrink/plan.rs
-      text: let until = created_at.after(
+      text: self.wake_at(created_at.after(
       becomes: |-
         let created_at = if PLANTED { created_at.next() } else { *created_at };
-        let until = created_at.after(
+        self.wake_at(created_at.after(
 
 no-victims:
   rule: SHRINK-1
@@ -233,3 +233,12 @@ crash-forgets-tasks:
     - file: core/src/rules/live/checkpoint.rs
       text: if memory.had_task {
       becomes: if memory.had_task && !PLANTED {
+
+unregistered-stays:
+  rule: SHRINK-2
+  what: a lower target leaves a running executor that never registered
+  found-by: [scenarios]
+  edits:
+    - file: core/src/rules/shrink/order.rs
+      text: config.removes_unregistered_executors()
+      becomes: config.removes_unregistered_executors() && !PLANTED

@@ -5,6 +5,7 @@ groups: {huge: {target: 0}, tiny: {target: 0}}
 steps:
 - replies: {create: silence}
 - target: {huge: 100, tiny: 2}
+- advance: 2s
 - expect: {create: {huge: [1, 2, 3, 4, 5, 6], tiny: [7, 8]}}
 - answer: {create: {1: ok}}
 - expect: {create: {huge: [9, 10]}}

@@ -11,6 +11,6 @@ steps:
 - pods: {1: terminating, 2: terminating, 3: terminating}
 - advance: 50s
 - pods: {1: {failed: {deleting: true, condition: DeletionByPodGC}}, 2: {terminating: {node_unreachable: true}}}
-- expect: {lose: {1: node_lost}}
+- expect: {lose: {1: node_lost}, finding: [node_unreachable]}
 - advance: 40s
 - expect: {lose: {2: node_lost, 3: {unhealthy: {reason: disconnected}}}, finding: [stuck]}

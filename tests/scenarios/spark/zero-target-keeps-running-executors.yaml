@@ -1,7 +1,7 @@
 scenario: a target of zero keeps the running executors, and they count when the target rises again
 about: SHRINK-2, GROW-1; scheduler backend suite (request total executors)
 config: {pending_protection: 60s, start_timeout: never, max_failures: 100}
-groups: {default: {target: 2}}
+groups: {default: {target: 2, scale_down: manual}}
 steps:
 - expect: {create: [1, 2]}
 - pods: {1: running, 2: running}

@@ -6,7 +6,7 @@ use evenkeel_core::{
     Group, Status, Time,
     input::Shutdown,
     output::Notice,
-    plan::{Class, GroupStatus},
+    plan::{Class, Finding, GroupStatus},
 };
 use evenkeel_port::util::lock;
 use std::{
@@ -66,6 +66,7 @@ fn on_notice<C>(state: &mut State<C>, notice: &Notice) {
         Notice::Started { executor, .. } | Notice::Drain { executor, .. } => {
             state.lookups.insert(*executor);
         }
+        Notice::Raised(Finding::NodeUnreachable(executor)) => state.on_unreachable(*executor),
         Notice::Refuse { executor } => state.on_refused(*executor),
         Notice::Lost {
             executor, cause, ..

@@ -4,7 +4,7 @@
 //! then closes this state.
 
 use super::{TaskErrorKind, queue::Queues};
-use crate::Handle;
+use crate::{Disruption, Handle};
 use evenkeel_core::{ExecutorId, Group, Name, output::Cause};
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -340,11 +340,19 @@ impl<C> State<C> {
     }
 
     /// Stops the executor's tasks and drops its connections, because it has ended or is given up.
-    pub fn abandon(&mut self, id: ExecutorId, cause: &Cause) {
+    fn abandon(&mut self, id: ExecutorId, cause: &Cause) {
         if let Some(executor) = self.executors.get_mut(&id) {
             executor.is_leaving = true;
             executor.resolve_failure(Some(cause.clone()));
             self.interrupt_all(id, &Interruption::Lost(cause.clone()));
+        }
+    }
+
+    /// Gives an executor up, because Kubernetes would report its loss only minutes later.
+    pub fn on_unreachable(&mut self, id: ExecutorId) {
+        if self.knows(id) {
+            let _ = self.handle.disrupted(id, Disruption::NodeLost, None);
+            self.abandon(id, &Cause::NodeLost);
         }
     }
 

@@ -7,13 +7,13 @@ use crate::{
     output::Cause,
     plan::Reason,
     rules::grow::{limiter::INITIAL_RETRY_DELAY, rejected},
-    snapshot::{GroupState, Reducer, Scope, Sent, Write, keys_where},
+    snapshot::{GroupState, Reducer, Scope, Sent, Snapshot, Write, keys_where},
     types::{ActionId, ExecutorId, Group, Span, Time},
 };
 use serde::{Deserialize, Serialize};
 
 /// Time for Kubernetes to lower a quota's usage after a pod is gone, which it does asynchronously.
-const QUOTA_UPDATE_DELAY: Span = Span::seconds(1);
+pub(crate) const QUOTA_UPDATE_DELAY: Span = Span::seconds(1);
 
 /// The reason of a create that was rejected because a foreign pod has its name.
 pub(crate) const NAME_TAKEN: &str = "name_taken";
@@ -152,6 +152,9 @@ impl GroupState {
         {
             self.slow_start = Some(1);
         }
+        if reason == HoldReason::Quota {
+            self.quota_turn.refused_at = Some(now);
+        }
         let tries = match &self.hold {
             Some(hold) if hold.reason == HoldReason::Failing => 0,
             Some(hold) if hold.reason == HoldReason::CreateRejected => 0,
@@ -213,6 +216,20 @@ impl GroupState {
     }
 }
 
+impl Snapshot {
+    /// Returns the group's oldest executor whose create was refused, and is retried later than `time`.
+    pub(crate) fn oldest_refused(&self, group: &Group, time: Time) -> Option<ExecutorId> {
+        let retrying = self.groups.get(group)?.tally.create_retrying as usize;
+        // Refused creates are among the newest executors, so this search ends early.
+        let newest_first = self.executors.iter().rev();
+        let waiting = newest_first
+            .filter(|(_, it)| it.create_retry_at().is_some() && it.group == *group)
+            .take(retrying)
+            .filter(|(_, it)| matches!(it.write.failed_create(), Some((at, false)) if at > time));
+        waiting.map(|(id, _)| *id).min()
+    }
+}
+
 impl Reducer<'_> {
     /// Handles an executor whose pod has finished or is gone. A quota covers the whole namespace, so
     /// the quota holds of all groups end.
@@ -255,19 +272,12 @@ impl Reducer<'_> {
             None => {}
         }
         state.quota_updated_at = Some(retry_at);
-        let retrying = state.tally.create_retrying as usize;
-        if retrying == 0 {
-            return;
-        }
-        // Refused creates are among the newest executors, so this search ends early.
-        let newest_first = self.executors.iter().rev();
-        let waiting = newest_first
-            .filter(|(_, it)| it.create_retry_at().is_some() && it.group == *group)
-            .take(retrying)
-            .filter(|(_, executor)| {
-                matches!(executor.write.failed_create(), Some((at, false)) if at > retry_at)
-            });
-        if let Some(oldest) = waiting.map(|(id, _)| *id).min() {
+        self.retry_oldest_refused(group, retry_at);
+    }
+
+    /// Moves the retry of one of the group's refused creates forward to `retry_at`.
+    pub(crate) fn retry_oldest_refused(&mut self, group: &Group, retry_at: Time) {
+        if let Some(oldest) = self.oldest_refused(group, retry_at) {
             self.change(oldest, |_, executor| {
                 if let Write::Retry { at, .. } = &mut executor.write {
                     *at = retry_at;
@@ -294,7 +304,7 @@ impl Reducer<'_> {
                 ..Hold::new(at, newest, HoldReason::Quota)
             };
             at = self.hold_group(id, at, |state: &mut GroupState| {
-                state.slow_start = Some(1);
+                (state.slow_start, state.quota_turn.refused_at) = (Some(1), Some(now));
                 if state.active_hold(now).is_none() {
                     state.hold = Some(hold);
                 }

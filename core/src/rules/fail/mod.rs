@@ -12,7 +12,7 @@ use self::{
     budget::{FailureBudget, RETAINED_FAILURES},
 };
 use crate::{
-    config::EngineMode,
+    config::{Config, EngineMode},
     observed::PodView,
     output::{Cause, Why},
     snapshot::{Executor, GroupState, Lifecycle, Reducer, Scope},
@@ -21,6 +21,13 @@ use crate::{
 
 /// FAIL-1: how long a fleet that has never worked may keep failing.
 const FIRST_START_TIMEOUT: Span = Span::seconds(60);
+
+impl Config {
+    /// FAIL-1: returns whether a halt ends when its failures have left the window.
+    pub(crate) fn halt_can_expire(&self) -> bool {
+        self.failing.has_no_budget() && self.expires_halts()
+    }
+}
 
 impl<S: Scope> Reducer<'_, S> {
     /// FAIL-1, FAIL-2: accounts for an executor that ended with `cause`. Each executor is counted
@@ -216,6 +223,13 @@ impl<S: Scope> Reducer<'_, S> {
             let maxima = self.groups.values().map(GroupState::maximum);
             maxima.fold(0, u64::saturating_add).saturating_mul(2).max(3)
         })
+    }
+
+    /// FAIL-1: lifts the halt of a fleet without a budget, once its failures have left the window.
+    pub(crate) fn lift_expired_halt(&mut self) {
+        if self.config.halt_can_expire() && self.budget.failures.is_empty() {
+            (self.budget.halted, self.budget.halt_reported) = (false, false);
+        }
     }
 
     /// FAIL-1: lifts the halt at the engine's request and forgets all failures.

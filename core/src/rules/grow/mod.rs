@@ -2,6 +2,7 @@
 //!
 //! This file follows one create from its request to its outcome (GROW-3).
 
+pub(crate) mod fair_quota;
 pub(crate) mod limiter;
 pub(crate) mod nodes;
 mod plan;
@@ -30,7 +31,8 @@ use crate::{
 };
 
 impl Reducer<'_> {
-    pub(crate) fn on_create_issued(&mut self, action: ActionId, decision: &Decision) {
+    /// Records a create that is sent as `action`. Without one, it is deferred like a retry that is due.
+    pub(crate) fn on_create_issued(&mut self, action: Option<ActionId>, decision: &Decision) {
         let Action::Create {
             executor: id,
             group,
@@ -44,7 +46,21 @@ impl Reducer<'_> {
         let known = self.executors.get(&id).map(|executor| &executor.write);
         let is_new = known.is_none();
         let unclear = matches!(known, Some(Write::Retry { unclear: true, .. }));
-        self.track_action(action, id, WriteKind::Create, Precondition::Name, false);
+        let kind = WriteKind::Create;
+        if let Some(action) = action {
+            self.track_action(action, id, kind, Precondition::Name, false);
+        }
+        let start = |write: &mut Write| match action {
+            Some(action) => write.send(action, kind, now),
+            None => {
+                *write = Write::Retry {
+                    kind,
+                    at: now,
+                    tries: 0,
+                    unclear: false,
+                };
+            }
+        };
         if is_new {
             self.next_sequence = self.next_sequence.max(id.sequence.saturating_add(1));
             let mut executor = Executor::new(self.groups.shared_key(group), template);
@@ -58,7 +74,7 @@ impl Reducer<'_> {
             if !claims.is_empty() {
                 executor.extra_mut().claims.clone_from(claims);
             }
-            executor.write.send(action, WriteKind::Create, now);
+            start(&mut executor.write);
             self.add(id, executor);
         } else {
             self.change(id, |reducer, executor| {
@@ -74,15 +90,20 @@ impl Reducer<'_> {
                     };
                     executor.set_grant(group_config, now, grant);
                 }
-                executor.write.send(action, WriteKind::Create, now);
+                start(&mut executor.write);
             });
         }
+        let has_rivals = self.groups.len() > 1;
         let snapshot = &mut *self.snapshot;
         let counts = |id: &ExecutorId| snapshot.executors.matches(id, Executor::counts);
         let Some(state) = snapshot.state.groups.get_mut(group) else {
             return;
         };
-        state.count_batch_create(config, now);
+        if action.is_some() {
+            state.count_batch_create(config, now);
+            let created_at = &mut state.quota_turn.created_at;
+            *created_at = created_at.or(has_rivals.then_some(now));
+        }
         // A retry of an unclear create is not a probe, because its pod may already exist.
         if !unclear {
             state

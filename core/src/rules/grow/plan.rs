@@ -30,6 +30,9 @@ struct Demand<'a> {
     probes_template: bool,
     pending_capacity: u64,
     batch_capacity: u32,
+    /// How many creates may be sent before another group's. Further new executors keep their share of
+    /// this plan's capacity, but their creates are deferred.
+    sendable: u32,
     batch_next: Option<Time>,
     /// Why `batch_capacity` is limited: by the ramp or, after a hold, by FAIL-3.
     limit_reason: Reason,
@@ -76,11 +79,10 @@ impl<'a> Planner<'a> {
             return;
         }
         let mut capacity = self.fleet_capacity();
-        self.retry_creates(&mut demands, &mut capacity);
-        for demand in &mut demands {
-            let group = demand.summary.group;
-            demand.supply = ClaimSupply::new(snapshot, self.config, group, capacity.window);
-        }
+        self.yield_to_preferred_groups(&mut demands, &capacity);
+        let retries = self.retry_creates(&mut demands, &mut capacity);
+        self.plan.decisions.extend(retries);
+        self.add_claim_supplies(&mut demands, &capacity);
         let last_group = snapshot.last_allocated_group.as_ref();
         let (unlimited, unlimited_capacity) =
             allocate_ignoring_claims(&demands, last_group, &capacity);
@@ -104,6 +106,69 @@ impl<'a> Planner<'a> {
                 (effective, &unlimited_capacity)
             });
             self.record_limit(effective, capacity, demand.missing);
+        }
+    }
+
+    fn add_claim_supplies(&self, demands: &mut [Demand<'_>], capacity: &Capacity) {
+        for demand in demands {
+            let group = demand.summary.group;
+            demand.supply = ClaimSupply::new(self.snapshot, self.config, group, capacity.window);
+        }
+    }
+
+    /// Returns how many creates each group would send if none had to yield, indexed like `groups`.
+    fn count_creates(&self, demands: &[Demand<'_>], capacity: &Capacity) -> Vec<u32> {
+        let (mut after, mut capacity) = (demands.to_vec(), capacity.clone());
+        self.retry_creates(&mut after, &mut capacity);
+        self.add_claim_supplies(&mut after, &capacity);
+        let last_group = self.snapshot.last_allocated_group.as_ref();
+        allocate_round_robin(&mut after, last_group, &mut capacity);
+        let mut counts = vec![0; self.groups.len()];
+        for (before, after) in demands.iter().zip(after) {
+            counts[before.index] = before.batch_capacity - after.batch_capacity;
+        }
+        counts
+    }
+
+    /// GROW-2: delays the creates that could take the quota of another group's first executor or
+    /// replacement, until that has been tried.
+    fn yield_to_preferred_groups(&mut self, demands: &mut [Demand<'_>], capacity: &Capacity) {
+        let is_contended = self.is_quota_contended();
+        let preferred = self.preferred_groups(is_contended);
+        if preferred.is_empty() {
+            return;
+        }
+        let counts = self.count_creates(demands, capacity);
+        let total: u32 = counts.iter().sum();
+        let has_rival = |index: &usize| total > counts[*index];
+        for index in preferred.into_iter().filter(has_rival) {
+            let sends = counts[index] > 0 && self.groups[index].state.tally.create_in_flight == 0;
+            let Some(claimant) = self.claimant(index, sends) else {
+                continue;
+            };
+            let allowance =
+                |demand: &Demand<'_>| Self::creates_before(demand.summary, &claimant, is_contended);
+            let is_overtaken =
+                (demands.iter()).any(|it| it.index != index && counts[it.index] > allowance(it));
+            // Without a known quota, all groups resume together, which keeps their turns fair.
+            let waits_too = is_overtaken && !is_contended && !sends;
+            for demand in demands.iter_mut() {
+                let allowance = allowance(demand);
+                if demand.index == index && !waits_too || allowance >= demand.batch_capacity {
+                    continue;
+                }
+                demand.limit_reason = claimant.reason;
+                match sends && demand.can_defer() {
+                    true => demand.sendable = demand.sendable.min(allowance),
+                    false => demand.batch_capacity = allowance,
+                }
+            }
+            if is_overtaken {
+                self.wake_at(claimant.until, WakeReason::Quota);
+                let group = self.groups[index].group;
+                let turn = claimant.needs_turn.then(|| group.clone());
+                self.plan.quota_turns.extend(turn);
+            }
         }
     }
 
@@ -132,7 +197,10 @@ impl<'a> Planner<'a> {
                 true => Why::Roll,
                 false => Why::Grow1,
             };
-            self.plan.decisions.push(Decision { action, why });
+            match nth < u64::from(demand.sendable) {
+                true => self.plan.decisions.push(Decision { action, why }),
+                false => self.plan.deferred.push(Decision { action, why }),
+            }
         }
     }
 
@@ -197,6 +265,7 @@ impl<'a> Planner<'a> {
             probes_template: self.check_template_probe_due(summary),
             pending_capacity: max_pending.saturating_sub(u64::from(tally.pending)),
             batch_capacity: batch_capacity.min(in_flight_capacity),
+            sendable: u32::MAX,
             batch_next,
             limit_reason: limit_reason.unwrap_or(Reason::Ramp),
             surge: surge.count() as u64,
@@ -309,12 +378,12 @@ impl<'a> Planner<'a> {
         released.len().saturating_sub(deleted.count()) as u64
     }
 
-    /// Plans the create retries that are due. They go before new creates, because their executors
+    /// Returns the create retries that are due. They go before new creates, because their executors
     /// already have IDs and count toward the target.
-    fn retry_creates(&mut self, demands: &mut [Demand<'_>], capacity: &mut Capacity) {
-        let (snapshot, plan) = (self.snapshot, &mut self.plan);
+    fn retry_creates(&self, demands: &mut [Demand<'_>], capacity: &mut Capacity) -> Vec<Decision> {
+        let (snapshot, plan, mut retries) = (self.snapshot, &self.plan, Vec::new());
         if snapshot.index.create.is_empty() {
-            return;
+            return retries;
         }
         // GROW-3: do not retry the create of an executor that this plan deletes or withdraws.
         let deleted = plan.deleted().map(|(id, _)| id);
@@ -332,23 +401,26 @@ impl<'a> Planner<'a> {
             let Some(demand) = demand.filter(|_| !unwanted.contains(id)) else {
                 continue;
             };
-            if demand.batch_capacity == 0 || !demand.allow_retry(*id, executor) {
+            if demand.batch_capacity.min(demand.sendable) == 0 || !demand.allow_retry(*id, executor)
+            {
                 demand.blocked_retries.push(*id);
                 continue;
             }
             capacity.window -= 1;
             demand.batch_capacity -= 1;
+            demand.sendable -= 1;
             let action = Action::Create {
                 executor: *id,
                 group: executor.group.clone(),
                 template: executor.template,
                 claims: executor.claims().to_vec(),
             };
-            plan.decisions.push(Decision {
+            retries.push(Decision {
                 action,
                 why: Why::Grow1,
             });
         }
+        retries
     }
 
     /// GROW-2: returns the number of executors that count toward the fleet's `max_pending`.
@@ -375,6 +447,11 @@ fn reserved_until_terminated(summary: &GroupSummary<'_>) -> u64 {
 }
 
 impl Demand<'_> {
+    /// Returns whether the group's new executors are plain growth, and no probes or rollouts.
+    fn can_defer(&self) -> bool {
+        self.probing.is_none() && self.surge == 0 && self.reserved == 0 && !self.probes_template
+    }
+
     /// Returns the number of reserved slots that stay reserved because the group is only waiting
     /// for its next probe or batch.
     fn still_reserved(&self) -> u64 {

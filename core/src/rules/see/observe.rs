@@ -299,6 +299,9 @@ impl<S: Scope> Reducer<'_, S> {
             all_containers_done: matches!(view.phase, Phase::Succeeded | Phase::Failed),
             main_ended: matches!(view.main, Some(ContainerView::Terminated { .. })),
             sidecar_exited: view.sidecar_exited,
+            node_unreachable: view.node_unreachable
+                && view.phase == Phase::Running
+                && self.config.reports_unreachable_nodes(),
             container: container_report.after(view.main.as_ref()),
             ready_since: is_ready.then(|| ready_since.unwrap_or(now.into())),
         });

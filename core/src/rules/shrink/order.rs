@@ -95,6 +95,8 @@ pub(crate) enum Rank {
     Unscheduled,
     /// The pod is pending on a node.
     Scheduled,
+    /// The pod is running, but the executor has never registered. Its age counts from its start.
+    Unregistered,
     /// The pod is running, but not Ready (only with `engine: none`).
     NotReady,
     /// The pod is running (only with `engine: none`).
@@ -103,7 +105,12 @@ pub(crate) enum Rank {
     Unknown,
 }
 
-pub(crate) fn victim_key(config: &Config, executor: &Executor) -> Option<(Rank, Moment)> {
+/// `is_own` is whether the current incarnation has created the executor.
+pub(crate) fn victim_key(
+    config: &Config,
+    executor: &Executor,
+    is_own: bool,
+) -> Option<(Rank, Moment)> {
     // SHRINK-2: with `engine: none`, a lowered target may remove any executor, even a registered
     // one.
     let protected = config.engine == EngineMode::Registering && executor.is_in_use();
@@ -142,11 +149,23 @@ pub(crate) fn victim_key(config: &Config, executor: &Executor) -> Option<(Rank, 
                     false => Rank::Running,
                 }
             }
+            // An executor of an earlier incarnation may have got a task from another driver.
+            Class::Running if is_own && is_unused(config, executor) => {
+                return Some((Rank::Unregistered, seen.since.into()));
+            }
             Class::Unknown if config.engine == EngineMode::None => Rank::Unknown,
             _ => return None,
         },
     };
     Some((rank, executor.created_at()?))
+}
+
+/// SHRINK-2: returns whether a lower target may remove a running executor that has not registered. A
+/// worker may only be too busy to report (WORK).
+fn is_unused(config: &Config, executor: &Executor) -> bool {
+    config.removes_unregistered_executors()
+        && matches!(config.group(&executor.group).shrink, Shrink::Idle { .. })
+        && !executor.is_self_reporting(config)
 }
 
 pub(crate) fn idle_key(config: &Config, executor: &Executor) -> Option<(i32, Time)> {

@@ -10,9 +10,12 @@ use crate::{
     plan::WakeReason,
     reconcile::{GroupSummary, Planner},
     snapshot::{Executor, MAX_ID, Snapshot},
-    types::{ExecutorId, Moment, Time},
+    types::{ExecutorId, Moment, Span, Time},
 };
 use std::cmp::Reverse;
+
+/// SHRINK-2: how long an executor that has just started may take to register before it is a victim.
+const REGISTRATION_GRACE: Span = Span::seconds(10);
 
 /// SHRINK-5: the remaining allowance of the delete rate limit.
 #[derive(Default)]
@@ -76,6 +79,9 @@ impl Planner<'_> {
             // Without an engine, sparing a pending executor would cost a running one.
             let protects =
                 self.config.engine != EngineMode::None || !self.config.removes_pending_first();
+            // A pending executor is not protected at the expense of a running one.
+            let overdue = Moment::from(self.gate.now).before(REGISTRATION_GRACE);
+            let protects = protects && !summary.state.candidates.has_unregistered_since(overdue);
             excess = self.remove_victims(summary, excess, protects);
             // WORK: a worker must not go in place of a pending pod that is still protected.
             if self.config.self_reporting(summary.group).is_some()
@@ -116,22 +122,22 @@ impl Planner<'_> {
         protects: bool,
     ) -> u64 {
         let protection = self.config.shrinking.pending_protection;
-        let oldest_protected = Moment::from(self.gate.now).before(protection);
         for rank in [
             Rank::Refused,
             Rank::Unclear,
             Rank::Queued,
             Rank::Unscheduled,
             Rank::Scheduled,
+            Rank::Unregistered,
             Rank::NotReady,
             Rank::Running,
             Rank::Unknown,
         ] {
             let youngest = match rank {
                 Rank::Unscheduled | Rank::Scheduled if protects => {
-                    self.wake_for_protection(summary, rank, oldest_protected);
-                    oldest_protected
+                    self.protect(summary, rank, protection)
                 }
+                Rank::Unregistered => self.protect(summary, rank, REGISTRATION_GRACE),
                 _ => Moment::LAST,
             };
             let from = (rank, Reverse(youngest), Reverse(MAX_ID));
@@ -193,28 +199,26 @@ impl Planner<'_> {
             return false;
         }
         let (rule, revision) = match rank {
-            Rank::NotReady | Rank::Running | Rank::Unknown => (Why::Shrink2, None),
+            Rank::Unregistered | Rank::NotReady | Rank::Running | Rank::Unknown => {
+                (Why::Shrink2, None)
+            }
             _ => (Why::Shrink1, executor.revision()),
         };
         self.delete(id, executor, revision, rule);
         true
     }
 
-    /// Requests a wake-up for when the next executor of this rank outgrows `pending_protection` and
-    /// may become a victim.
-    fn wake_for_protection(
-        &mut self,
-        summary: &GroupSummary<'_>,
-        rank: Rank,
-        oldest_protected: Moment,
-    ) {
+    /// Returns the moment after which the executors of this rank are too young to be victims.
+    /// Also requests a wake-up for when the next one outgrows `protection`.
+    fn protect(&mut self, summary: &GroupSummary<'_>, rank: Rank, protection: Span) -> Moment {
+        let oldest_protected = Moment::from(self.gate.now).before(protection);
         let from = (rank, Reverse(Moment::LAST), Reverse(MAX_ID));
         let to = (rank, Reverse(oldest_protected.next()), Reverse(MIN_ID));
         let victims = &summary.state.candidates.victims;
         if let Some((_, Reverse(created_at), _)) = victims.range(from..=to).next_back() {
-            let until = created_at.after(self.config.shrinking.pending_protection);
-            self.wake_at(until, WakeReason::Protection);
+            self.wake_at(created_at.after(protection), WakeReason::Protection);
         }
+        oldest_protected
     }
 
     /// Returns how many ready executors a lower target may still remove. The others stay until

@@ -93,6 +93,7 @@ impl Reducer<'_> {
         state.reserved_slots = state.reserved_slots.min(missing);
         state.restart_backoff.truncate(missing);
         state.check_recovery();
+        state.update_quota_turn();
         if let Some(spec) = spec {
             if !state.declared {
                 state.rolled_at = snapshot.now;

@@ -21,6 +21,9 @@ impl Reducer<'_> {
             self.count_excess_delete();
             self.release(*id, Why::Shrink2, Cause::Shrunk);
         }
+        for group in &plan.quota_turns {
+            self.grant_quota_turn(group);
+        }
         for (group, olds) in &plan.rolls {
             self.on_rollout_issued(group, olds);
         }
@@ -30,7 +33,7 @@ impl Reducer<'_> {
         for (action, decision) in (first.0..).map(ActionId).zip(&plan.decisions) {
             self.newest_action = action;
             match &decision.action {
-                Action::Create { .. } => self.on_create_issued(action, decision),
+                Action::Create { .. } => self.on_create_issued(Some(action), decision),
                 Action::Delete { .. } => self.on_delete_issued(action, decision),
                 Action::Resize { executor, .. } => {
                     self.on_patch_issued(action, *executor, WriteKind::Resize);
@@ -43,6 +46,9 @@ impl Reducer<'_> {
                 }
                 Action::DeleteClaim { name } => self.on_claim_delete_issued(action, name),
             }
+        }
+        for decision in &plan.deferred {
+            self.on_create_issued(None, decision);
         }
         self.update_fairness(plan);
     }

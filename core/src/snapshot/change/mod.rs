@@ -165,6 +165,7 @@ impl<S: Scope> Reducer<'_, S> {
                 state.accrue_usage(config, group, moment);
                 state.tally.change(old.counter_flags, new.counter_flags);
                 state.check_recovery();
+                state.update_quota_turn();
                 state.track_service(config.policy(group), moment);
                 state.candidates.change(id, old, new);
                 wanted = state.spec.is_some();
@@ -173,6 +174,10 @@ impl<S: Scope> Reducer<'_, S> {
         if before.stuck != now.stuck {
             let stuck = now.stuck || self.is_orphan_stuck(id);
             self.findings.set(Finding::Stuck(id), stuck);
+        }
+        if before.unreachable != now.unreachable {
+            self.findings
+                .set(Finding::NodeUnreachable(id), now.unreachable);
         }
         wanted
     }

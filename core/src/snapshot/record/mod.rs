@@ -243,8 +243,10 @@ impl Executor {
 
     /// Returns whether the engine can use the executor: it has registered or, with `engine: none`,
     /// is running (SHRINK-2). So is a running worker of a service that may never report (SERVICE).
+    /// No executor on an unreachable node is ready (SEE-1).
     pub fn is_ready(&self, config: &Config) -> bool {
         match config.engine {
+            _ if self.is_unreachable() => false,
             EngineMode::Registering => {
                 self.is_registered() || self.is_silent() && self.is_running()
             }
@@ -295,7 +297,7 @@ impl Executor {
     pub fn started_successfully(&self, config: &Config, now: Time) -> Result<(), Option<Time>> {
         let healthy_at = match (config.engine, self.seen()) {
             (EngineMode::Registering, _) if self.is_ready(config) => return Ok(()),
-            (EngineMode::None, Some(seen)) if seen.class == Class::Running => {
+            (EngineMode::None, Some(seen)) if self.is_ready(config) => {
                 seen.since.after(config.failing.healthy_after)
             }
             _ => return Err(None),

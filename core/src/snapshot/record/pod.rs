@@ -70,6 +70,9 @@ pub(crate) struct Seen {
     /// ROLL: whether another container has exited, so that the pod can never be Ready again.
     #[serde(default, skip_serializing_if = "crate::is_default")]
     pub sidecar_exited: bool,
+    /// SEE-1: whether the control plane has lost contact with the pod's node.
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    pub node_unreachable: bool,
     /// Whether the kubelet has reported a status for the main container.
     #[serde(default)]
     pub container: ContainerReport,
@@ -150,6 +153,11 @@ pub(crate) struct ContainerError {
 }
 
 impl Executor {
+    /// SEE-1: returns whether the executor may still be running on a node that does not respond.
+    pub fn is_unreachable(&self) -> bool {
+        self.seen().is_some_and(|seen| seen.node_unreachable) && !self.has_ended()
+    }
+
     /// Returns when a terminating pod becomes overdue (END-1), or `None` if the pod is not
     /// terminating.
     pub fn overdue_at(&self, config: &Config) -> Option<Time> {

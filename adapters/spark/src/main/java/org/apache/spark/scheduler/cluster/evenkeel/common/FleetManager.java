@@ -149,7 +149,7 @@ public final class FleetManager {
     config.putIfAbsent("drain_timeout", TextNode.valueOf("8760h"));
     ObjectNode groupSpecs = file.putObject("groups");
     for (Group group : groups.active()) {
-      groupSpecs.set(group.name(), group.spec.deepCopy().put("target", group.target));
+      groupSpecs.set(group.name(), withManualScaleDown(group.spec).put("target", group.target));
     }
     return file;
   }
@@ -197,9 +197,14 @@ public final class FleetManager {
     }
   }
 
+  /** Returns a copy with which a lower target removes no running executor, because Spark chooses those itself. */
+  private static ObjectNode withManualScaleDown(ObjectNode spec) {
+    return spec.deepCopy().put("scale_down", "manual");
+  }
+
   /** Sends the group's current target, with this definition unless it is empty. */
   private void send(Group group, ObjectNode spec) throws IOException, InterruptedException {
-    ObjectNode body = spec.deepCopy();
+    ObjectNode body = spec.isEmpty() ? spec.deepCopy() : withManualScaleDown(spec);
     // The target may change while Evenkeel is unavailable, and an outdated one would create pods that Spark doesn't want.
     fleet.deliver("PUT", "/v1/groups/" + group.name(), () -> body.put("target", group.target));
     sentTargets.put(group, body.path("target").asInt());

@@ -1,0 +1,128 @@
+//! L6: a group that has no pod because of a quota does not starve. No other group adds to its pods,
+//! unless the quota has just refused that group again (GROW-2).
+
+use super::{Fact, FactKind, GroundTruth, Invariant, Result, violated};
+use evenkeel::core::{
+    Group, Output, Span, Status, Time,
+    config::Ramp,
+    observed::{Input, Outcome, Refusal},
+    output::{Action, Notice},
+    plan::{Class, GroupStatus, Unmet},
+};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// For how long a refusal shows that a group still cannot use the quota.
+const REFUSAL_VALIDITY: Span = Span::seconds(2);
+
+/// Checks invariant L6.
+#[derive(Clone, Debug, Default)]
+pub struct FairQuota {
+    /// When each process last learned that a quota had refused a group.
+    refused: BTreeMap<(u32, Group), Time>,
+    /// The groups whose next create must wait for a probe (FAIL-2).
+    backing_off: BTreeSet<(u32, Group)>,
+    /// The groups that have sent a create in the current step, with its time.
+    created: BTreeMap<Group, Time>,
+}
+
+fn has_pods(status: &GroupStatus) -> bool {
+    status.counting > status.by_class.get(&Class::Requested).copied().unwrap_or(0)
+}
+
+fn created_group(action: &Action) -> Option<&Group> {
+    match action {
+        Action::Create { group, .. } | Action::CreateClaim { group, .. } => Some(group),
+        _ => None,
+    }
+}
+
+impl FairQuota {
+    fn check_step(&mut self, process: u32, status: &Status, ground_truth: &GroundTruth) -> Result {
+        let mut created = std::mem::take(&mut self.created).into_iter();
+        let growing = created.find(|(group, _)| status.groups.get(group).is_some_and(has_pods));
+        let Some(((growing, now), model)) = growing.zip(ground_truth.processes.get(&process))
+        else {
+            return Ok(());
+        };
+        for (group, status) in &status.groups {
+            let key = (process, group.clone());
+            let mut open = model.open_actions.values();
+            let starves = !has_pods(status)
+                && status.short_for(Unmet::Quota) > 0
+                && !self.backing_off.contains(&key)
+                && !open.any(|open| created_group(&open.action) == Some(group));
+            let waited = self.refused.get(&key).map(|at| now.since(*at));
+            if let Some(waited) = waited.filter(|waited| starves && *waited > REFUSAL_VALIDITY) {
+                return violated(format!(
+                    "group {growing} grows, although group {group} has no pod and has not tried the \
+                     quota for {} ms",
+                    waited.0
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Invariant for FairQuota {
+    fn name(&self) -> &'static str {
+        "L6"
+    }
+
+    fn fact_kinds(&self) -> &'static [FactKind] {
+        &[FactKind::Input, FactKind::Output, FactKind::InputHandled]
+    }
+
+    fn is_stateful(&self) -> bool {
+        true
+    }
+
+    fn check(&mut self, fact: &Fact<'_>, ground_truth: &GroundTruth) -> Result {
+        // With a fixed ramp, a group may have to wait for its next batch.
+        if ground_truth.config.growing.ramp != Ramp::Governed {
+            return Ok(());
+        }
+        match fact {
+            Fact::Input {
+                process,
+                at,
+                input:
+                    Input::Answered {
+                        action,
+                        outcome: Outcome::Refused(Refusal::Quota(_)),
+                    },
+                ..
+            } => {
+                let model = ground_truth.processes.get(process);
+                let open = model.and_then(|model| model.open_actions.get(action));
+                if let Some(group) = open.and_then(|open| created_group(&open.action)) {
+                    self.refused.insert((*process, group.clone()), *at);
+                }
+            }
+            Fact::Output {
+                process,
+                at,
+                output,
+            } => match output {
+                Output::Execute {
+                    action: Action::Create { group, .. },
+                    ..
+                } => drop(self.created.insert(group.clone(), *at)),
+                Output::Notice(Notice::Backoff { group, until }) => {
+                    let key = (*process, group.clone());
+                    match until {
+                        Some(_) => self.backing_off.insert(key),
+                        None => self.backing_off.remove(&key),
+                    };
+                }
+                _ => {}
+            },
+            Fact::InputHandled {
+                process,
+                controller,
+            } => return self.check_step(*process, controller.status(), ground_truth),
+            _ => {}
+        }
+        Ok(())
+    }
+}
