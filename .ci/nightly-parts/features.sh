@@ -22,7 +22,7 @@ check_feature() {
   RUSTDOCFLAGS="-D warnings" cargo doc "${only[@]}" --no-deps
 }
 # `kube` alone does not build, because its user selects the Kubernetes version. `kubernetes` adds only that selection.
-for feature in '' backend driver fake file http kubernetes openapi process timeline; do check_feature "$feature"; done
+for feature in '' backend driver fake file http kubernetes metrics openapi process timeline; do check_feature "$feature"; done
 
 macos=aarch64-apple-darwin windows=x86_64-pc-windows-gnu
 rustup target add "$macos" "$windows"

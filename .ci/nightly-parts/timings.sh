@@ -3,3 +3,4 @@
 source .ci/lib/common.sh
 
 cargo test --locked --workspace --tests --no-fail-fast -- --ignored --test-threads 1 timing_of_
+cargo run --locked --release --package evenkeel-task-cost

@@ -34,6 +34,7 @@
 //! | `process` | executors as local processes; Unix only; includes `fake` |
 //! | `backend` | executors as jobs of any system that can start, stop and list them, such as Slurm |
 //! | `fake` | an in-memory Kubernetes with virtual time, for your tests |
+//! | `metrics` | metrics for a recorder of the crate `metrics`; included in `kubernetes`, `kube`, `process`, `backend` and `http` |
 //! | `file` | fleet files |
 //! | `http` | a control API for engines in other languages, and metrics; includes `file` and `timeline` |
 //! | `driver` | running a fleet file, as `evenkeel run` does; includes `fake` and `http` |

@@ -153,3 +153,11 @@ fn testing_one_crate_rebuilds_no_dependency() {
         assert!(builds.is_subset(&all[package]), "{package}: {builds:?}");
     }
 }
+
+/// The README's first program uses only the feature `fake`.
+#[test]
+fn hello_world_builds_at_most_50_crates() {
+    let crates = resolved_features(&["evenkeel-task-cost"]);
+    let crates = Vec::from_iter(crates.keys().filter(|it| !it.contains("task-cost")));
+    assert!(crates.len() <= 50, "{crates:#?}");
+}

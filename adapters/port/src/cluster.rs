@@ -9,7 +9,7 @@ use evenkeel_core::{
     Config, Group, Revision,
     observed::{Error, Listing, Outcome, WatchEnd, WatchEvent},
 };
-use futures::stream::BoxStream;
+use futures_util::stream::BoxStream;
 use std::time::Duration;
 
 /// A cluster, scoped to one fleet.

@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 use evenkeel_api::waits::PendingReason;
 use evenkeel_core::{Uid, input::Failure, observed::Error};
-use futures::stream::{self, BoxStream, StreamExt as _};
+use futures_util::stream::{self, BoxStream, StreamExt as _};
 use std::{collections::BTreeMap, io};
 
 /// What a [`Cluster`](crate::Cluster) knows besides the state of its pods. Each method's default

@@ -44,7 +44,7 @@ use evenkeel_port::{
     Cluster, Step, Unsupported,
     template::{Extras, Template, Templates, names::is_dns_label},
 };
-use futures::FutureExt;
+use futures_util::FutureExt;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt, io,

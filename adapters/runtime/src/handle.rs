@@ -18,7 +18,7 @@ use evenkeel_core::{
     output::{Action, Cause, Notice},
 };
 use evenkeel_port::Cluster;
-use futures::{
+use futures_util::{
     FutureExt, Stream,
     future::{BoxFuture, Shared},
 };

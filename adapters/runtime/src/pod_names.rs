@@ -18,7 +18,7 @@ use evenkeel_port::{
     template::modify_manifest,
     util::{inspect, lock},
 };
-use futures::stream::{BoxStream, StreamExt as _};
+use futures_util::stream::{BoxStream, StreamExt as _};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex},

@@ -16,7 +16,7 @@ use evenkeel_port::{
     LogError, LogParams, LogText, Ownership, Request, util::lock,
 };
 use evenkeel_store::Store;
-use futures::stream::{self, BoxStream, StreamExt as _};
+use futures_util::stream::{self, BoxStream, StreamExt as _};
 use std::{
     collections::BTreeMap,
     fmt,

@@ -4,7 +4,7 @@ use super::{FakeCluster, World, timers::PodStep};
 use evenkeel_api::{labels, pod::Pod, view::main_container};
 use evenkeel_core::ExecutorId;
 use evenkeel_port::Cluster as _;
-use futures::FutureExt;
+use futures_util::FutureExt;
 use std::{collections::BTreeMap, panic::AssertUnwindSafe, sync::Arc, time::Duration};
 use tokio::{task::JoinSet, time::sleep};
 

@@ -8,7 +8,7 @@ use evenkeel_core::{
 };
 use evenkeel_fake::{FakeCluster, Fault, FaultProfile, Kind, Rate, Verb};
 use evenkeel_port::{Cluster, Inspect as _, LeaseError, LeaseRequest, ListParams, Request};
-use futures::StreamExt as _;
+use futures_util::StreamExt as _;
 use std::{collections::BTreeMap, time::Duration};
 use tokio::{
     runtime::Handle,
@@ -29,7 +29,7 @@ async fn latest_revision(cluster: &FakeCluster) -> Revision {
 
 /// Reads the watch until a pod satisfies `predicate`.
 async fn next_matching(
-    watch: &mut (impl futures::Stream<Item = WatchEvent> + Unpin),
+    watch: &mut (impl futures_util::Stream<Item = WatchEvent> + Unpin),
     predicate: impl Fn(&PodView) -> bool,
 ) -> PodView {
     loop {

@@ -24,7 +24,7 @@ use evenkeel_core::{
 use evenkeel_port::{
     Cluster, Inspect, Lease, LeaseError, LeaseRequest, ListParams, Request, util::lock,
 };
-use futures::stream::{self, BoxStream, StreamExt as _};
+use futures_util::stream::{self, BoxStream, StreamExt as _};
 use jiff::Timestamp;
 use std::{collections::BTreeMap, pin::pin, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep_until};

@@ -5,6 +5,7 @@ pub(crate) mod costs;
 mod fallbacks;
 mod grants;
 mod long_drains;
+#[cfg_attr(not(feature = "metrics"), path = "no_meter.rs")]
 pub(crate) mod meter;
 pub(crate) mod pending_reasons;
 pub(crate) mod pool_waits;

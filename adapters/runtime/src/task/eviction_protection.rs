@@ -17,7 +17,7 @@ use evenkeel_port::{
     template::{PodTemplate, autoscaler_annotations},
     util::lock,
 };
-use futures::{StreamExt, stream};
+use futures_util::{StreamExt, stream};
 use serde_json::Value;
 use std::{
     collections::BTreeMap,

@@ -47,7 +47,7 @@ use evenkeel_port::{
     template::{Template, spreads_over_zones},
     util::{inspect, lock, wall_clock},
 };
-use futures::StreamExt;
+use futures_util::StreamExt;
 use std::{collections::BTreeMap, io, sync::Arc, time::Duration};
 use tokio::{
     sync::{mpsc, watch},

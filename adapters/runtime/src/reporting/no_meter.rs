@@ -1,0 +1,20 @@
+//! Takes the place of `meter` without the feature `metrics`.
+
+use evenkeel_core::{Name, Status, output::Notice};
+use std::{collections::BTreeMap, sync::Arc};
+
+pub(crate) struct Meter;
+
+impl Meter {
+    pub(crate) fn new(_: &Name, _: Option<String>) -> Self {
+        Self
+    }
+
+    pub(crate) fn notice(&self, _: &Notice) {}
+
+    pub(crate) fn record_status(&mut self, _: &Arc<Status>) {}
+
+    pub(crate) fn record_requests(&mut self, _: BTreeMap<&'static str, u64>) {}
+
+    pub(crate) fn reset_gauges(&mut self) {}
+}
