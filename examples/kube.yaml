@@ -10,7 +10,6 @@ shutdown: leave
 
 config:
   engine: none        # no engine registers executors: a running executor counts as ready
-  owner: none         # the executors are not garbage-collected when the command exits
 
 groups:
   workers:

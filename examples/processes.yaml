@@ -3,7 +3,7 @@
 #   evenkeel run examples/processes.yaml
 #
 # Kill them (`pkill -f 'sleep 864'`), and they are replaced. Kill the driver (`kill -9`), and the workers keep running
-# until a restarted driver adopts them. Their output is in ~/.local/state/evenkeel/laptop/pods.
+# for 2 minutes, in which a restarted driver adopts them. Their output is in ~/.local/state/evenkeel/laptop/pods.
 fleet: laptop
 cluster: process
 

@@ -22,6 +22,7 @@ search scale-in 20000 10000 --size small --faults scale-in
 search pool 1000000 100000 --faults pool --no-oracle
 search workers 100000 10000 --faults workers --no-oracle
 
-# The operator and the wrapper for back ends. This rebuilds the simulator with another feature, so it comes last.
+# The operator, the owner that expires, and the wrapper for back ends. This rebuilds the simulator with another feature, so it comes last.
 OPERATOR_SEEDS=$((round * 10000))..$(((round + 1) * 10000)) cargo test --locked --profile search -p evenkeel-sim --test outside operator::
+EXPIRY_SEEDS=$((round * 10000))..$(((round + 1) * 10000)) cargo test --locked --profile search -p evenkeel-sim --test outside expiry::
 BACKEND_SEEDS=$((round * 10000))..$(((round + 1) * 10000)) cargo test --locked --profile search -p evenkeel-sim --test outside backend::

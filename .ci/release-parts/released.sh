@@ -12,3 +12,5 @@ for commit in 93575a1c d55fe944 e61517d2 9eb8ed3c; do
   (cd "$copy" && cargo build --locked --package evenkeel-cli)
   EVENKEEL_RELEASED_BIN=$copy/target/debug/evenkeel cargo test --locked -p evenkeel-tests --test operator -- --ignored upgrade
 done
+# The last of them also leaves pods without an owner.
+EVENKEEL_RELEASED_BIN=$copy/target/debug/evenkeel cargo test --locked -p evenkeel-tests --test end_to_end -- upgrade_of_ownerless_pods

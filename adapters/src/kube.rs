@@ -2,9 +2,9 @@
 //! retry and wait.
 //!
 //! [`KubeCluster::connect`] locates the cluster as kubectl does, or uses the service account when
-//! running in a pod. [`resolve_owner`](KubeCluster::resolve_owner) returns the owner reference
-//! through which executors are garbage-collected. Without an owner, executors keep running if their
-//! driver is never restarted.
+//! running in a pod. By default, the executors are deleted with the driver's pod, or within 10
+//! minutes after the driver was killed. [`resolve_owner`](KubeCluster::resolve_owner) returns the
+//! reference to another [owner](crate::FleetBuilder::owner).
 //!
 //! With the `kube` feature, the program must select a Kubernetes version by enabling a feature of
 //! `k8s-openapi`, such as `latest`.

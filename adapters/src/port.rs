@@ -20,7 +20,7 @@
 //! ```
 
 pub use evenkeel_port::{
-    AvoidedNodes, Cluster, ClusterInfo, Inspect, JobErrors, Lease, LeaseError, LeaseRequest,
-    LeaseSpec, ListParams, LogError, LogParams, LogText, Observer, Ownership, Request, Simulated,
-    Step, Unsupported, Wrapper, async_trait,
+    AvoidedNodes, Binding, Cluster, ClusterInfo, Inspect, JobErrors, Lease, LeaseError,
+    LeaseRequest, LeaseSpec, Lifetime, LifetimeError, ListParams, LogError, LogParams, LogText,
+    Observer, Ownership, Request, Simulated, Step, Unsupported, Wrapper, async_trait,
 };

@@ -14,11 +14,11 @@
 //! space, or no more files or processes are allowed, the pod stays pending like an unschedulable
 //! one and starts as soon as it can.
 //!
-//! Processes outlive their driver. The driver keeps its state in a directory, from which the
-//! fleet's next driver adopts them. A second driver that starts while the first is running waits
-//! for the lease.
+//! If the driver is killed, its processes keep running for 2 minutes, and a watchdog then stops
+//! them. The driver keeps its state in a directory, from which the fleet's next driver adopts them
+//! in the meantime. A second driver that starts while the first is running waits for the lease.
 //!
-//! Adoption and memory limits require Linux's `/proc`. Without it, as on macOS, a driver does not
+//! Adoption, the watchdog and memory limits require Linux's `/proc`. Without it, as on macOS, a driver does not
 //! take over a directory until the processes of its predecessor have exited. That check relies on
 //! the directory, so don't delete it while they run.
 //!

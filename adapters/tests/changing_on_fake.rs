@@ -185,7 +185,10 @@ async fn next_controller_continues_a_rollout() {
     assert!(after.is_disjoint(&before), "{before:?} {after:?}");
     // A third controller keeps the replaced executors, although the second did not start the
     // rollout itself.
-    drop(second);
+    second
+        .handle
+        .shutdown(Shutdown::Leave)
+        .expect("the fleet is running");
     tokio::time::sleep(std::time::Duration::from_secs(60)).await;
     let third = start_fleet();
     tokio::time::sleep(std::time::Duration::from_secs(900)).await;

@@ -230,10 +230,8 @@ done
 }
 
 #[tokio::test(start_paused = true)]
-async fn dropped_driver_deletes_its_executors_if_asked_to() {
-    let mut options = options();
-    options.on_drop = Some(Shutdown::Delete);
-    let driver = Driver::start(definition(FILE), options).await;
+async fn dropped_driver_deletes_its_executors() {
+    let driver = Driver::start(definition(FILE), options()).await;
     let driver = driver.expect("driver starts");
     let handle = driver.handle().clone();
     handle.wait_until_ready().await.expect("executors start");

@@ -1,7 +1,7 @@
 //! What happens to the executors of a dropped fleet.
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, template};
-use evenkeel::{FakeCluster, Fleet, Running, Shutdown};
+use evenkeel::{FakeCluster, Fleet, Running, Shutdown, api::pod::OwnerReference};
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
 
@@ -25,7 +25,9 @@ fn pods(cluster: &FakeCluster) -> usize {
 async fn drop_applies_its_mode_unless_a_shutdown_was_requested() {
     use Shutdown::{Delete, Drain, Leave};
     for (on_drop, requested, remaining) in [
-        (None, None, 3),
+        (None, None, 0),
+        (None, Some(Leave), 3),
+        (Some(Leave), None, 3),
         (None, Some(Delete), 0),
         (Some(Delete), None, 0),
         (Some(Drain), None, 0),
@@ -46,7 +48,7 @@ async fn drop_applies_its_mode_unless_a_shutdown_was_requested() {
 #[tokio::test(start_paused = true)]
 async fn original_handle_keeps_the_fleet_but_a_clone_does_not() {
     let cluster = healthy_cluster();
-    let (handle, events, finished) = start(&cluster, Some(Shutdown::Delete)).split();
+    let (handle, events, finished) = start(&cluster, None).split();
     let _clone = handle.clone();
     drop(events);
     sleep(Duration::from_secs(120)).await;
@@ -57,11 +59,36 @@ async fn original_handle_keeps_the_fleet_but_a_clone_does_not() {
     assert_eq!(finished.await, Ok(()));
 }
 
+#[tokio::test(start_paused = true)]
+async fn drop_leaves_executors_that_are_meant_to_outlive_the_driver() {
+    let owner = |kind: &str| OwnerReference {
+        kind: kind.to_owned(),
+        uid: "owner".to_owned(),
+        ..OwnerReference::default()
+    };
+    let builder = || Fleet::builder("demo").config(no_engine());
+    for (builder, remaining) in [
+        (builder().owner(None), 0),
+        (builder().owner(Some(owner("Pod"))), 0),
+        (builder().owner(Some(owner("Service"))), 3),
+        (builder().without_owner(), 3),
+        (builder().default_shutdown(Shutdown::Leave), 3),
+    ] {
+        let cluster = healthy_cluster();
+        cluster.world(|world| world.add_owner("owner"));
+        let fleet = builder.group("a", 3, template());
+        let fleet = fleet.start(Arc::new(cluster.clone()));
+        at_target(&fleet.expect("the fleet starts")).await;
+        sleep(Duration::from_secs(120)).await;
+        assert_eq!(pods(&cluster), remaining);
+    }
+}
+
 #[test]
 fn early_return_from_main_deletes_the_pods_before_the_runtime_stops() {
     #[tokio::main(worker_threads = 1)]
     async fn program(cluster: &FakeCluster) {
-        let _fleet = start(cluster, Some(Shutdown::Delete));
+        let _fleet = start(cluster, None);
         while pods(cluster) < 3 {
             sleep(Duration::from_millis(5)).await;
         }

@@ -204,11 +204,14 @@ async fn next_controller_adopts_running_executors() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_dropped_handle_leaves_the_executors() {
+async fn leave_keeps_the_executors_and_releases_the_lease() {
     let cluster = healthy_cluster();
     let fleet = start(&cluster, no_engine(), &[("a", 3)]);
     at_target(&fleet).await;
-    drop(fleet);
+    fleet
+        .handle
+        .shutdown(Shutdown::Leave)
+        .expect("the fleet is running");
     tokio::time::sleep(Duration::from_secs(5)).await;
     assert_eq!(pod_count(&cluster), 3);
     let lease = cluster

@@ -19,7 +19,10 @@ async fn shutdown_deletes_the_executors_of_a_crashed_driver() {
         let cluster = healthy_cluster();
         let crashed = start(&cluster, no_engine(), &[("a", 3)]);
         at_target(&crashed).await;
-        drop(crashed);
+        crashed
+            .handle
+            .shutdown(Shutdown::Leave)
+            .expect("the fleet is running");
         sleep(Duration::from_secs(1)).await;
         let mut fleet = start(&cluster, no_engine(), &[("a", 3)]);
         sleep(Duration::from_secs(seconds)).await;

@@ -31,6 +31,9 @@ rules:
 - apiGroups: [""]
   resources: [pods/log]                   # only for executor logs in `evenkeel logs` and the dashboard
   verbs: [get]
+- apiGroups: [batch]
+  resources: [jobs]                       # only without `owner`, so that the executors of a killed driver expire
+  verbs: [get, create, patch, delete]
 - apiGroups: [apps]
   resources: [deployments]                # only if `owner` is the driver's Deployment
   resourceNames: [driver]
@@ -39,7 +42,7 @@ rules:
   resources: [events]                     # only so that `kubectl describe` shows why a fleet is unhealthy,
   verbs: [create, patch, list]            # and `evenkeel explain` why a pod is stuck if its status does not
 - apiGroups: [""]
-  resources: [persistentvolumeclaims]     # only to set the owner again after a restore from a backup
+  resources: [persistentvolumeclaims]     # only to change their owner, as after a restore from a backup
   verbs: [patch]
 - apiGroups: [""]
   resources: [secrets]                    # only for the executors' tokens and Dask's key: each pod owns one Secret

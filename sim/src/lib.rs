@@ -12,6 +12,7 @@
 //!   the test cases that violate one.
 //! - [`pages`] renders test case runs as HTML reports.
 //! - [`operator`] simulates a Fleet with the decisions of its operator.
+//! - [`expiry`] simulates the owner with which executors expire.
 //! - `backend`, with the feature of that name, simulates a fleet on a batch scheduler or a cloud.
 //! - [`check`] runs hand-written scenario files, which assert each action of the controller.
 
@@ -20,6 +21,7 @@ pub mod backend;
 pub mod check;
 pub mod coverage;
 pub mod engine;
+pub mod expiry;
 pub mod explore;
 pub mod generate;
 pub mod invariants;

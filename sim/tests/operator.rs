@@ -6,17 +6,18 @@ use std::{collections::BTreeMap, ops::Range};
 
 const DEFAULT_SEEDS: Range<u64> = 0..60;
 
-fn seeds() -> Range<u64> {
-    let Ok(text) = std::env::var("OPERATOR_SEEDS") else {
-        return DEFAULT_SEEDS;
+/// Returns the range of seeds in the environment variable `name`.
+pub fn seeds(name: &str, default: Range<u64>) -> Range<u64> {
+    let Ok(text) = std::env::var(name) else {
+        return default;
     };
-    let (from, to) = text.split_once("..").expect("OPERATOR_SEEDS is A..B");
+    let (from, to) = text.split_once("..").expect("the seeds are A..B");
     from.parse().expect("a number")..to.parse().expect("a number")
 }
 
 #[test]
 fn seeds_break_no_invariant() {
-    let seeds = seeds();
+    let seeds = seeds("OPERATOR_SEEDS", DEFAULT_SEEDS);
     let (mut counts, mut violations) = (BTreeMap::<_, u64>::new(), 0);
     for seed in seeds.clone() {
         let result = run(seed, seeds.end - seeds.start == 1);

@@ -11,6 +11,7 @@ mod files;
 mod guard;
 mod kubelet;
 mod kueue;
+mod timers;
 mod webhook;
 
 pub use admin::Admin;

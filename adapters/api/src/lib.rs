@@ -6,6 +6,7 @@
 pub mod answer;
 pub mod claim;
 pub mod decode;
+pub mod expiry;
 pub mod items;
 pub mod labels;
 pub mod lines;

@@ -73,6 +73,7 @@ impl OwnerReference {
             (&*self.api_version, &*self.kind),
             ("v1", "Pod" | "ConfigMap" | "Service")
                 | ("apps/v1", "Deployment")
+                | ("coordination.k8s.io/v1", "Lease")
                 | ("evenkeel.dev/v1alpha1", "Fleet")
         )
     }

@@ -91,6 +91,24 @@ fn executors_of_killed_driver_are_adopted() {
 }
 
 #[test]
+#[ignore = "waits for the documented 2 minutes"]
+fn executors_of_a_killed_driver_are_stopped() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let dir = dir.path();
+    fs::write(dir.join("fleet.yaml"), FLEET).expect("written");
+    let mut driver = run(dir, &[]).spawn().expect("the process starts");
+    let all = processes(dir, &["1-1", "1-2", "1-3"]);
+    driver.kill().expect("the test owns the process");
+    driver.wait().expect("the process exits");
+    sleep(Duration::from_secs(118));
+    assert!(all.iter().all(is_alive));
+    until(Duration::from_secs(20), || {
+        let pods = fs::read_dir(dir.join("state/pods")).expect("a directory");
+        (!all.iter().any(is_alive) && pods.count() == 0).then_some(())
+    });
+}
+
+#[test]
 fn second_driver_names_lease_holder_and_kills_nothing() {
     let dir = tempfile::tempdir().expect("a directory");
     let dir = dir.path();

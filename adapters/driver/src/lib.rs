@@ -32,7 +32,7 @@ use self::{
 };
 use evenkeel_core::config::EngineMode;
 use evenkeel_file::ClusterKind;
-use evenkeel_runtime::{Event, Handle};
+use evenkeel_runtime::{Event, Handle, Internals};
 use std::{
     collections::VecDeque,
     fmt,
@@ -297,6 +297,8 @@ impl Driver {
         stops: &mut UnboundedReceiver<Stop>,
     ) -> Exit {
         let exit = lifecycle::run(&self.run, &mut self.fleet, view, stops).await;
+        // The run has already waited for the shutdown for as long as it may.
+        Internals(self.handle()).abandon();
         self.fleet.close().await;
         exit
     }

@@ -67,8 +67,8 @@ pub struct Options {
     /// minutes after the last task has finished.
     pub shutdown_timeout: Span,
     /// The shutdown that dropping the driver starts, as with
-    /// [`FleetBuilder::on_drop`](evenkeel_runtime::FleetBuilder::on_drop). By default, the executors
-    /// keep running.
+    /// [`FleetBuilder::on_drop`](evenkeel_runtime::FleetBuilder::on_drop). By default, it deletes the
+    /// executors, unless the file lets them outlive the driver.
     pub on_drop: Option<Shutdown>,
     /// Receives warnings and progress messages at startup. By default, they go to `tracing`.
     pub log: fn(Level, &str),

@@ -2,6 +2,7 @@
 //! operator share this code.
 
 use super::{cluster::Backend, settings::Settings};
+use evenkeel_api::owner::Owner;
 #[cfg(feature = "kube")]
 use evenkeel_kube_events::{EventIntervals, Reporter};
 use evenkeel_runtime::{Event, FleetBuilder, Handle, RunError, Running, StartError};
@@ -31,7 +32,10 @@ impl ReportedFleet {
         #[cfg_attr(not(feature = "kube"), allow(unused_variables))] wording: fn(&str) -> String,
         configure: impl FnOnce(FleetBuilder) -> FleetBuilder,
     ) -> Result<Self, StartError> {
-        let builder = settings.builder().owner(backend.owner.clone());
+        let builder = match settings.file.owner {
+            Some(Owner::None) => settings.builder().without_owner(),
+            _ => settings.builder().owner(backend.owner.clone()),
+        };
         let running = configure(builder).start(backend.cluster)?;
         Ok(Self {
             #[cfg(feature = "kube")]
@@ -39,9 +43,10 @@ impl ReportedFleet {
                 .kube
                 .filter(|_| settings.keys.config.events)
                 .map(|kube| {
+                    let subject = backend.owner.or_else(|| kube.known_driver_pod());
                     Reporter::with_wording(
                         kube,
-                        backend.owner,
+                        subject,
                         &running.handle,
                         EventIntervals::default(),
                         wording,

@@ -151,7 +151,7 @@ keys! {
         pod_name_prefix: Option<String> | "GROW-3" | "the start of a pod name, at most 243 characters" | "pods are named `FLEET-exec-ID`" | "shop-worker-",
         /// An object in the same namespace whose deletion garbage-collects the executors.
         #[serde(deserialize_with = "owner")]
-        owner: Option<Owner> | "LIVE-3" | "`driver`, `none`, or a map `{kind, name}`" | "`driver`, the pod that this runs in, where there is one; else `none`" | "{kind: Deployment, name: engine}",
+        owner: Option<Owner> | "LIVE-3" | "`driver`, `none`, or a map `{kind, name}`" | "an owner that ends with the driver, or `none` with `shutdown: leave`" | "{kind: Deployment, name: engine}",
     }
 }
 

@@ -1,13 +1,54 @@
-//! The capability of a cluster to delete executors together with their owner.
+//! The capability of a cluster to delete executors together with their driver or their owner.
 
 use async_trait::async_trait;
+pub use evenkeel_api::expiry::LifetimeError;
 use evenkeel_api::pod::OwnerReference;
 use evenkeel_core::input::Failure;
+use std::time::Duration;
+
+/// How long a fleet's executors may live (LIVE-3).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Lifetime {
+    /// Until the driver is gone, and no other has taken over in time.
+    Driver,
+    /// Until the owner that the user has chosen is deleted.
+    Owner(OwnerReference),
+    /// Until they are deleted.
+    Unlimited,
+    /// The fleet has deleted its executors, so whatever limited their lifetime can be removed.
+    Ended,
+}
+
+/// The result of [`Ownership::set_lifetime`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Binding {
+    /// For [`Lifetime::Driver`], the owner that the fleet gives its pods and their other objects.
+    pub owner: Option<OwnerReference>,
+    /// When the fleet has to set the lifetime again, if it expires.
+    pub renew_after: Option<Duration>,
+    /// Why the lifetime is not fully enforced.
+    pub warning: Option<String>,
+}
 
 /// Keeps the fleet's pods and claims attached to their owner (LIVE-3). A fleet on a
-/// [`Cluster`](crate::Cluster) without this capability assumes that its owner never changes.
+/// [`Cluster`](crate::Cluster) without this capability assumes that its owner never changes, and
+/// its executors outlive a driver that is killed.
 #[async_trait]
 pub trait Ownership: Send + Sync {
+    /// Sets how long the executors may live, including those of earlier drivers. The fleet calls
+    /// this only while it holds the lease: after acquiring it, with `takes_over`; when a renewal is
+    /// due or the lifetime changes; and before releasing it. The call may be canceled at any point.
+    ///
+    /// # Errors
+    /// The fleet retries, except that it fails if its first call is refused.
+    async fn set_lifetime(
+        &self,
+        _lifetime: &Lifetime,
+        _takes_over: bool,
+    ) -> Result<Binding, LifetimeError> {
+        Ok(Binding::default())
+    }
+
     /// Returns whether a pod or claim without an owner was seen since the last call, as after a
     /// restore from a backup. The fleet then calls [`own`](Self::own). Must not send a request.
     fn take_ownerless(&self) -> bool;

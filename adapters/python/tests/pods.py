@@ -10,7 +10,9 @@ from __future__ import annotations
 import json
 import os
 import random
+import signal
 import subprocess
+import time
 from pathlib import Path
 from typing import Any
 
@@ -137,9 +139,25 @@ def test_workers_are_pods(tmp_path: Path) -> None:
     for worker in killed:
         assert f"worker {worker.partition('-exec-')[2]} was lost: app_failed, by SIGKILL" in kubectl("logs", "notebook")
 
-    # Kill all of the notebook's processes at once, as an OOM kill does.
+    # The package restarts its `evenkeel` process, which adopts the worker.
+    def lease_holder() -> str:
+        return kubectl("get", "leases", "-o", "jsonpath={.items[*].spec.holderIdentity}").strip()
+
+    adopted, holder = workers("Running"), lease_holder()
+    pids = subprocess.check_output(f"processes notebook notebook -n {NAMESPACE}", shell=True, text=True).split()
+    (driver,) = (int(pid) for pid in pids if Path(f"/proc/{pid}/comm").read_text() == "evenkeel\n")
+    os.kill(driver, signal.SIGKILL)
+    until(lambda: lease_holder() not in ("", holder))
+    time.sleep(3)
+    assert workers() == adopted
+
+    # Kill all of the notebook's processes at once, as an OOM kill does. Its finished pod stays.
     kill("notebook", "notebook")
     until(lambda: not workers("Running"))
-    kubectl("delete", "pod", "notebook")
-    until(lambda: not workers())
-    until(lambda: not kubectl("get", "secrets", "-o", "name"))
+    if "EVENKEEL_REAL_EXPIRY" not in os.environ:
+        expire_now = json.dumps({"spec": {"activeDeadlineSeconds": 1, "ttlSecondsAfterFinished": 0}})
+        kubectl("patch", kubectl("get", "jobs", "-o", "name").strip(), "-p", expire_now)
+    deadline = time.monotonic() + 10 * 60 + 20
+    while (remaining := kubectl("get", "pods,jobs,leases,secrets", "-o", "name").split()) != ["pod/notebook"]:
+        assert time.monotonic() < deadline, remaining
+        time.sleep(2)

@@ -4,7 +4,7 @@ use super::{
     drop_guard::{DropGuard, Ownership},
     groups::{
         GroupSpec,
-        desired::{DesiredState, GroupError},
+        desired::{DesiredState, GroupError, OwnerChoice},
         request::RequestMaker,
     },
     handle::{Events, Handle, Running},
@@ -79,7 +79,6 @@ impl Fleet {
             groups_without_target: BTreeSet::new(),
             duplicate_group: None,
             idle_timeout: None,
-            on_drop: None,
             lease: true,
             identity: None,
             pod_name_prefix: None,
@@ -103,7 +102,6 @@ pub struct FleetBuilder {
     /// The first name that was given to two groups.
     duplicate_group: Option<Group>,
     idle_timeout: Option<Span>,
-    on_drop: Option<Shutdown>,
     lease: bool,
     identity: Option<Identity>,
     pod_name_prefix: Option<String>,
@@ -188,9 +186,11 @@ impl FleetBuilder {
         self
     }
 
-    /// Shuts the fleet down in this mode when its [`Running`] is dropped, for example by an early `?`
-    /// or a panic. By default, the executors keep running. A shutdown that was already requested
-    /// keeps its mode.
+    /// Sets the shutdown that dropping the fleet's [`Running`] starts, for example by an early `?` or
+    /// a panic. The default is `Delete`. It is `Leave` if the executors are meant to outlive the
+    /// driver: with an [`owner`](Self::owner) other than a pod, [without one](Self::without_owner),
+    /// or if the [default shutdown](Self::default_shutdown) is `Leave`. A shutdown that was already
+    /// requested keeps its mode. With `Leave`, the executors also outlive a driver that is killed.
     ///
     /// Clones of the handle do not delay the shutdown. If you take the `Running` apart, the shutdown
     /// begins when both its handle and its events are dropped, or when no handle is left.
@@ -198,11 +198,11 @@ impl FleetBuilder {
     /// # Blocking
     /// The shutdown needs the tokio runtime. On a multi-threaded runtime, a drop outside any task, as
     /// at the end of `#[tokio::main]`, therefore blocks until the fleet has ended, for at most a
-    /// minute. Any other drop returns immediately, and executors remain if the runtime stops first.
-    /// To get the result, call [`Handle::shutdown`] and await [`Running::finished`]. To cover a killed
-    /// process as well, set an [`owner`](Self::owner).
+    /// minute. Any other drop returns immediately. If the runtime stops first, the executors end as
+    /// those of a killed driver do. To get the result, call [`Handle::shutdown`] and await
+    /// [`Running::finished`].
     pub fn on_drop(mut self, mode: Shutdown) -> Self {
-        self.on_drop = Some(mode);
+        self.desired.on_drop = Some(mode);
         self
     }
 
@@ -289,9 +289,26 @@ impl FleetBuilder {
         self
     }
 
-    /// Sets the Kubernetes object that owns the executors. Deleting the owner deletes them too.
+    /// Sets the Kubernetes object that owns the executors. They then live until it is deleted.
+    ///
+    /// The default, `None`, ties them to the driver. If that is killed and no other takes over, pods
+    /// are deleted with the driver's pod or within 10 minutes, and local processes are stopped after
+    /// 2 minutes. If the cluster allows no such owner, the fleet fails with
+    /// [`RunError::NoOwner`](crate::RunError::NoOwner).
     pub fn owner(mut self, owner: Option<OwnerReference>) -> Self {
+        self.desired.owner_choice = match owner {
+            Some(_) => OwnerChoice::Explicit,
+            None => OwnerChoice::Default,
+        };
         self.desired.requests_mut().owner = owner;
+        self
+    }
+
+    /// Gives the executors no owner, like `owner: none` in a fleet file. They then outlive a driver
+    /// that ends without a shutdown.
+    pub fn without_owner(mut self) -> Self {
+        self.desired.owner_choice = OwnerChoice::Explicit;
+        self.desired.requests_mut().owner = None;
         self
     }
 
@@ -408,7 +425,7 @@ impl FleetBuilder {
     }
 
     /// Sets the default shutdown mode: what `evenkeel stop` does with the executors when no mode is
-    /// given. For a dropped fleet, see [`on_drop`](Self::on_drop).
+    /// given. With `Leave`, the executors also outlive a driver that is dropped or killed.
     pub fn default_shutdown(mut self, mode: impl Into<Option<Shutdown>>) -> Self {
         self.desired.default_shutdown = mode.into();
         self
@@ -536,6 +553,7 @@ impl FleetBuilder {
             api_ca: self.api_ca,
             numbers,
             owner_state: OwnerState::default(),
+            lifetime: Default::default(),
             write_permits,
             replacements: Replacements::default(),
             needs_group_cleanup: false,
@@ -564,18 +582,16 @@ impl FleetBuilder {
         // already lists the groups.
         span.in_scope(|| task.handle_input(Input::Desired(initial)));
         let task = runtime.spawn(task.run().instrument(span));
-        let guard = |mode, ended| {
-            let inputs = handle.inputs.clone();
+        let guard = |ended| {
             Arc::new(DropGuard {
-                inputs,
-                mode,
+                inputs: handle.inputs.clone(),
+                desired: handle.desired.clone(),
                 ended,
             })
         };
         let can_block = runtime.runtime_flavor() == RuntimeFlavor::MultiThread;
-        let ended = can_block.then(|| Mutex::new(ended));
-        let owner = self.on_drop.map(|mode| guard(mode, ended));
-        handle._alive = Some(guard(self.on_drop.unwrap_or(Shutdown::Leave), None));
+        let owner = Some(guard(can_block.then(|| Mutex::new(ended))));
+        handle._alive = Some(guard(None));
         handle._ownership = Ownership {
             _guard: owner.clone(),
         };

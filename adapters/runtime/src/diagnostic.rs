@@ -168,6 +168,12 @@ pub enum Diagnostic {
         /// The reference to the new object.
         owner: OwnerReference,
     },
+    /// The executors may outlive a killed driver, or may not outlive one that leaves them (LIVE-3).
+    #[non_exhaustive]
+    LifetimeNotSet {
+        /// The consequence, the cause and the remedies.
+        message: String,
+    },
     /// The flight record cannot be written, so recording has stopped.
     #[non_exhaustive]
     RecordingStopped {
@@ -218,6 +224,7 @@ impl Diagnostic {
             Self::OwnerMissing { .. } => "owner_missing",
             Self::OwnerNotSet { .. } => "owner_not_set",
             Self::OwnerRecreated { .. } => "owner_recreated",
+            Self::LifetimeNotSet { .. } => "lifetime_not_set",
             Self::RecordingStopped { .. } => "recording_stopped",
             Self::InvalidConfig { .. } => "invalid_config",
             Self::WaitingForTasks { .. } => "waiting_for_tasks",
@@ -414,6 +421,7 @@ impl fmt::Display for Diagnostic {
                 "{} {:?} was recreated; new executors reference the new object as their owner",
                 owner.kind, owner.name
             ),
+            Self::LifetimeNotSet { message } => f.write_str(message),
             Self::InvalidConfig { error } => error.fmt(f),
             Self::WaitingForTasks { group, executors } => {
                 let ids: Vec<_> = executors.iter().take(5).map(ToString::to_string).collect();

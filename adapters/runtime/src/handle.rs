@@ -33,8 +33,8 @@ use std::{
 };
 use tokio::{sync::mpsc, task::JoinHandle};
 
-/// A running fleet. Dropping it leaves the executors running, unless the fleet was built with
-/// [`on_drop`](crate::FleetBuilder::on_drop).
+/// A running fleet. Dropping it deletes the executors, unless they are
+/// [meant to outlive the driver](crate::FleetBuilder::on_drop).
 #[derive(Debug)]
 pub struct Running {
     /// Changes targets, reports on executors, and reads the status.
@@ -192,10 +192,14 @@ impl Stream for Events {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RunError {
-    /// The controller or an adapter panicked, which is a bug. The executors keep running and the
-    /// lease expires.
+    /// The controller or an adapter panicked, which is a bug. The executors keep running until
+    /// the next driver adopts them, or they expire.
     #[error("evenkeel panicked (this is a bug): {0}")]
     Panicked(String),
+    /// The cluster allows no [owner](crate::FleetBuilder::owner) that ends with this driver, so the
+    /// fleet has not started. The message names the remedies.
+    #[error("{0}")]
+    NoOwner(String),
 }
 
 /// The error returned when the fleet has already ended.
@@ -264,9 +268,8 @@ impl From<Disruption> for Cause {
     }
 }
 
-/// Clones of a handle control the same fleet. When the last one is dropped, the controller stops and
-/// the executors keep running, unless the fleet was built with
-/// [`on_drop`](crate::FleetBuilder::on_drop).
+/// Clones of a handle control the same fleet. They do not keep it running once its [`Running`] is
+/// [dropped](crate::FleetBuilder::on_drop).
 #[derive(Clone)]
 pub struct Handle {
     pub(super) fleet: Name,

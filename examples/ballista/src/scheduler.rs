@@ -33,15 +33,14 @@ pub(crate) async fn run(
     max_executors: u64,
     image: Option<String>,
 ) -> Outcome {
-    let (cluster, owner, program): (Arc<dyn Cluster>, _, _) = match image {
+    let (cluster, program): (Arc<dyn Cluster>, _) = match image {
         None => {
             let cluster = ProcessCluster::open(&folder.join("executors"), FLEET)?;
-            (Arc::new(cluster), None, std::env::current_exe()?)
+            (Arc::new(cluster), std::env::current_exe()?)
         }
         Some(_) => {
             let cluster = KubeCluster::connect(&KubeOptions::default(), FLEET).await?;
-            let owner = cluster.own_pod().await?;
-            (Arc::new(cluster), owner, "/ballista".into())
+            (Arc::new(cluster), "/ballista".into())
         }
     };
     let image = image.as_deref().unwrap_or("none");
@@ -57,9 +56,7 @@ pub(crate) async fn run(
     let (fleet, mut events, ended) = Fleet::builder(FLEET)
         .group(EXECUTORS, 0, template)
         .scale_down_idle(IDLE)
-        .on_drop(Shutdown::Delete)
         .url(address.to_string())
-        .owner(owner)
         .start(cluster)?
         .split();
 

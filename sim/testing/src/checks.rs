@@ -92,7 +92,7 @@ impl Checks {
         self.sent.remove(&task::try_id()?)
     }
 
-    /// Returns whether a fleet with `on_drop` is still shutting down, which delays the end of `main`.
+    /// Returns whether a dropped fleet is still shutting down, which delays the end of `main`.
     pub fn is_drop_pending(&self) -> bool {
         !self.running.is_empty() && self.dropped.is_some_and(|it| it.0 != Shutdown::Leave)
     }

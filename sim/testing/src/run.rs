@@ -27,7 +27,7 @@ use std::{
 
 /// The stack size of a program's main thread.
 const STACK_BYTES: usize = 8 << 20;
-/// How long the end of `main` waits for the shutdown of a fleet with `on_drop`.
+/// How long the end of `main` waits for the shutdown of a dropped fleet.
 const DROP_TIMEOUT: Span = Span::seconds(60);
 
 /// Everything that determines a run of a simulation.

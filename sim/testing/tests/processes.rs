@@ -226,8 +226,10 @@ fn dropped_fleet_shuts_down_before_the_driver_exits() {
             sleep(secs(20)).await;
         })
     };
-    simulation(Some(Shutdown::Delete)).check(0..1);
-    let failure = simulation(None).try_check(0..1).unwrap_err();
+    simulation(None).check(0..1);
+    let failure = simulation(Some(Shutdown::Leave))
+        .try_check(0..1)
+        .unwrap_err();
     let expected = "leaked these pods: sim-exec-1-1, sim-exec-1-2";
     assert!(failure.message().contains(expected), "{failure}");
 }

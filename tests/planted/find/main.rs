@@ -2,10 +2,10 @@
 //! small worlds, and the random search. This is only useful in the source copy that `planted`
 //! creates, because the bugs exist nowhere else.
 
-mod operator;
 mod runtime;
 mod scenarios;
 mod search;
+mod simulations;
 mod worlds;
 
 use clap::Parser;
@@ -72,9 +72,11 @@ fn run(args: &Args) -> Result<bool, String> {
                 while let Some((bug, finder)) = others.get(next.fetch_add(1, Ordering::Relaxed)) {
                     let missed = run_finder(bug, finder, || match *finder {
                         "scenarios" => scenarios::find(bug),
-                        finder => match finder.strip_prefix("operator-") {
-                            Some(invariant) => operator::find(bug, invariant),
-                            None => search.find(bug, finder),
+                        finder => match finder.split_once('-') {
+                            Some((name @ ("operator" | "expiry"), invariant)) => {
+                                simulations::find(bug, name, invariant)
+                            }
+                            _ => search.find(bug, finder),
                         },
                     });
                     missed_total.fetch_add(missed, Ordering::Relaxed);

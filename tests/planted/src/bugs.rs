@@ -29,8 +29,8 @@ pub struct BugSpec {
     /// A description of the controller's faulty behavior.
     pub what: String,
     /// The tests that must detect the bug: `scenarios` (those that name the rule), `explore`, or
-    /// the invariant that the search is expected to find violated. The prefix `operator-` selects
-    /// the simulation of the operator instead, and `runtime` is the search of the runtime.
+    /// the invariant that the search is expected to find violated. The prefixes `operator-` and
+    /// `expiry-` select those simulations instead, and `runtime` is the search of the runtime.
     pub found_by: Vec<String>,
     /// The kind of test case that the search generates, if ordinary ones rarely reveal the bug.
     #[serde(default)]

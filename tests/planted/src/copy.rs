@@ -16,7 +16,11 @@ use std::{
 type Files<'a> = BTreeMap<&'a str, Vec<(&'a Bug, &'a Edit)>>;
 
 /// The manifests of the crates that have bugs.
-const MANIFESTS: [&str; 2] = ["core/Cargo.toml", "adapters/runtime/Cargo.toml"];
+const MANIFESTS: [&str; 3] = [
+    "core/Cargo.toml",
+    "adapters/api/Cargo.toml",
+    "adapters/runtime/Cargo.toml",
+];
 const DEPENDENCIES: &str = "\n[dependencies]\n";
 
 /// Returns the content of each file that a bug changes, with all bugs planted.

@@ -12,6 +12,7 @@ mod growing;
 mod killed;
 mod least_rights;
 mod library;
+mod lifetime;
 mod quiet;
 mod records;
 mod secured;
@@ -33,6 +34,7 @@ const CASES: &[(&str, Case)] = cases! {
     tokens: tokens_are_in_secrets, next_driver_creates_missing_secrets;
     least_rights: without_leases_and_events;
     library: run_file_example;
+    lifetime: expiry_after_kill, outliving_on_request, no_owner_is_possible, upgrade_of_ownerless_pods;
     bad_config: bad_kubeconfigs, proxy_starts_late;
     concurrent: two_drivers;
 };

@@ -4,6 +4,7 @@
 //! Requires the binaries that `tests/node/README.md` describes, and either root or `NODE_GUEST=1`.
 
 mod fleets;
+mod lifetime;
 mod traces;
 mod wordcount;
 
@@ -17,6 +18,12 @@ const CASES: &[(&str, Case)] = &[
     ("adopted", |cluster| Box::pin(fleets::adopted(cluster))),
     ("logs_are_read", |cluster| {
         Box::pin(fleets::logs_are_read(cluster))
+    }),
+    ("killed_program", |cluster| {
+        Box::pin(lifetime::killed_program(cluster))
+    }),
+    ("driver_in_a_pod", |cluster| {
+        Box::pin(lifetime::driver_in_a_pod(cluster))
     }),
     ("wordcount", |cluster| Box::pin(wordcount::counts(cluster))),
     ("lives_are_as_recorded", |cluster| {

@@ -134,9 +134,14 @@ const PERMISSIONS: &[(&str, &str, Trigger, Report)] = &[
 ];
 
 /// Permissions with their own test cases: [`log_forbidden`], [`owner_forbidden`],
-/// `events_forbidden` in `events`, and `owners_dropped` in `metadata`.
-const TESTED_ELSEWHERE: [(&str, &str); 7] = [
+/// `events_forbidden` in `events`, `owners_dropped` in `metadata`, and `lifetime` in the suite
+/// `end_to_end`.
+const TESTED_ELSEWHERE: [(&str, &str); 11] = [
     ("pods/log", "get"),
+    ("jobs", "get"),
+    ("jobs", "create"),
+    ("jobs", "patch"),
+    ("jobs", "delete"),
     ("deployments", "get"),
     ("events", "create"),
     ("events", "patch"),

@@ -113,7 +113,7 @@ async fn start(
         command::Exit::Interrupted => {
             if executors_outlive_run {
                 print::info(
-                    &"aborted: the remaining executors keep running, and the next run will adopt them",
+                    &"aborted: the remaining executors keep running, and the next run will adopt them unless they have expired",
                 );
             }
             Exit::Interrupted

@@ -2,9 +2,10 @@
 
 use super::{
     JSON, delete_options,
+    expiry::owner_of,
     transport::{RequestError, Transport, encode},
 };
-use evenkeel_api::labels;
+use evenkeel_api::{labels, pod::OwnerReference};
 use evenkeel_core::{Revision, Uid, input::Failure};
 use evenkeel_port::{Lease, LeaseError, LeaseRequest, LeaseSpec, util::lock};
 use http::Method;
@@ -19,7 +20,7 @@ const ANNOTATION_PREFIX: &str = "evenkeel.dev/";
 /// Client for the fleet's Lease object, with a cache of the last version seen.
 pub(super) struct LeaseObject {
     fleet: String,
-    collection: String,
+    pub(super) collection: String,
     path: String,
     /// The last version seen. A replace starts from it, so that fields written by other clients are
     /// preserved.
@@ -84,6 +85,45 @@ impl LeaseObject {
         let object = object.to_string().into_bytes();
         let body = self.write(wire, verb, method, &path, object).await?;
         self.parse_and_cache(body).map(|(lease, _)| Some(lease))
+    }
+
+    /// Returns the Lease's owner if a driver has set it (LIVE-3).
+    pub(super) fn owner(&self) -> Option<OwnerReference> {
+        let last = lock(&self.last);
+        let owner = owner_of(&last.as_ref()?.1);
+        owner.filter(|owner| matches!(&*owner.kind, "Lease" | "Pod"))
+    }
+
+    /// Sets the owner of the Lease that this driver holds. Does nothing if the cluster has no Lease.
+    pub(super) async fn set_owner(
+        &self,
+        wire: &Transport,
+        owner: Option<&OwnerReference>,
+    ) -> Result<(), Failure> {
+        let held = lock(&self.last)
+            .as_ref()
+            .map(|(lease, _)| lease.spec.holder.clone());
+        let Some(holder) = held.filter(|_| self.owner().as_ref() != owner) else {
+            return Ok(());
+        };
+        let update = async {
+            let (lease, mut object) = self.get(wire).await?;
+            if lease.spec.holder != holder {
+                return Err(LeaseError::Conflict);
+            }
+            object["metadata"]["ownerReferences"] = json!(Vec::from_iter(owner));
+            let path = format!("{}?fieldManager=evenkeel", self.path);
+            let object = object.to_string().into_bytes();
+            self.parse_and_cache(
+                self.write(wire, "update", Method::PUT, &path, object)
+                    .await?,
+            )
+        };
+        match update.await {
+            Ok(_) | Err(LeaseError::Absent) => Ok(()),
+            Err(LeaseError::Conflict) => Err(Failure::Server(409)),
+            Err(LeaseError::Failed(failure)) => Err(failure),
+        }
     }
 
     /// Returns the object reference that Events use for the Lease.

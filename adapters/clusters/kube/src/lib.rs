@@ -6,9 +6,11 @@ mod config;
 mod create;
 mod dry_run;
 pub mod events;
+mod expiry;
 mod gzip;
 mod karpenter;
 mod lease;
+mod lifetime;
 mod log;
 mod owner;
 mod owner_repair;
@@ -36,6 +38,7 @@ use self::{
     config::LoadedConfig,
     karpenter::KarpenterDetector,
     lease::LeaseObject,
+    lifetime::LifetimeState,
     transport::{RequestError, Transport, TransportError, encode},
 };
 use async_trait::async_trait;
@@ -58,8 +61,9 @@ use evenkeel_core::{
     observed::{Error, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
 use evenkeel_port::{
-    AvoidedNodes, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, ListParams,
-    LogError, LogParams, LogText, Ownership, Request, lease_file::LeaseFile, util::lock,
+    AvoidedNodes, Binding, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest,
+    Lifetime, LifetimeError, ListParams, LogError, LogParams, LogText, Ownership, Request,
+    lease_file::LeaseFile, util::lock,
 };
 use futures::stream::BoxStream;
 use http::Method;
@@ -90,7 +94,9 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 ///
 /// - `list`, `watch`, `create`, `get`, `delete` and `patch` on `pods`.
 /// - `get`, `create`, `update` and `delete` on `leases.coordination.k8s.io`, unless the Lease is
-///   [in a file](Self::with_lease_file).
+///   [in a file](Self::with_lease_file) and the executors do not expire.
+/// - `get`, `create`, `patch` and `delete` on `jobs.batch`, to let the executors of a killed driver
+///   expire (LIVE-3). A driver in a pod starts without these, as does one with an explicit owner.
 /// - `create` on `secrets`, if the executors get tokens.
 /// - `list`, `create`, `get` and `delete` on `persistentvolumeclaims`, if a group uses claims
 ///   (CLAIM), and `patch` to restore their owner (LIVE-3).
@@ -111,6 +117,7 @@ pub struct KubeCluster {
     lease: LeaseObject,
     /// The file that replaces `lease`, if any.
     lease_file: Option<LeaseFile>,
+    lifetime: LifetimeState,
     reads_pod_events: bool,
     strict_fields: bool,
     delete_grace_period: Option<Duration>,
@@ -123,7 +130,7 @@ pub struct KubeCluster {
     lists_claims: AtomicBool,
 }
 
-// The Karpenter detector only caches a response, so a panic cannot leave it inconsistent.
+// The cells only cache a response, so a panic cannot leave them inconsistent.
 impl std::panic::RefUnwindSafe for KubeCluster {}
 
 impl KubeCluster {
@@ -189,6 +196,7 @@ impl KubeCluster {
             transport: Arc::new(transport),
             lease: LeaseObject::new(namespace, fleet),
             lease_file: None,
+            lifetime: LifetimeState::default(),
             reads_pod_events: true,
             strict_fields: true,
             delete_grace_period: None,
@@ -291,8 +299,8 @@ impl KubeCluster {
         owner::resolve(&self.transport, &self.namespace, owner).await
     }
 
-    /// Returns an owner reference to the pod that this process runs in, so that executors are
-    /// deleted with it. Returns `None` outside a pod.
+    /// Returns an owner reference to the pod that this process runs in. Returns `None` outside a
+    /// pod. A fleet needs no call of this, because it finds its pod by default.
     ///
     /// # Errors
     /// Fails in the same cases as [`resolve_owner`](Self::resolve_owner).
@@ -595,6 +603,14 @@ impl Inspect for KubeCluster {
 
 #[async_trait]
 impl Ownership for KubeCluster {
+    async fn set_lifetime(
+        &self,
+        lifetime: &Lifetime,
+        takes_over: bool,
+    ) -> Result<Binding, LifetimeError> {
+        self.apply_lifetime(lifetime, takes_over).await
+    }
+
     fn take_ownerless(&self) -> bool {
         lock(&self.pod_cache).take_ownerless()
     }

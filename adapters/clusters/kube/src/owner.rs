@@ -139,22 +139,41 @@ pub(super) async fn resolve(
     namespace: &str,
     owner: &Owner,
 ) -> Result<Option<OwnerReference>, OwnerError> {
-    let (api_version, kind, name) = match owner {
+    let (reference, _) = match owner {
         Owner::None => return Ok(None),
-        Owner::Driver => {
-            let name = driver_pod().ok_or(OwnerError::NotInPod)?;
-            if let Some(own) = config::own_namespace().filter(|own| own != namespace) {
-                let fleet = namespace.into();
-                return Err(OwnerError::OtherNamespace { own, fleet });
-            }
-            (None, "Pod".to_owned(), name)
-        }
+        Owner::Driver => read_own_pod(transport, namespace).await?,
         Owner::Object {
             api_version,
             kind,
             name,
-        } => (api_version.as_deref(), kind.clone(), name.clone()),
+        } => {
+            let (kind, name) = (kind.clone(), name.clone());
+            read(transport, namespace, api_version.as_deref(), kind, name).await?
+        }
     };
+    Ok(Some(reference))
+}
+
+/// Returns a reference to the pod that this process runs in, and that pod.
+pub(super) async fn read_own_pod(
+    transport: &Transport,
+    namespace: &str,
+) -> Result<(OwnerReference, Value), OwnerError> {
+    let name = driver_pod().ok_or(OwnerError::NotInPod)?;
+    if let Some(own) = config::own_namespace().filter(|own| own != namespace) {
+        let fleet = namespace.into();
+        return Err(OwnerError::OtherNamespace { own, fleet });
+    }
+    read(transport, namespace, None, "Pod".to_owned(), name).await
+}
+
+async fn read(
+    transport: &Transport,
+    namespace: &str,
+    api_version: Option<&str>,
+    kind: String,
+    name: String,
+) -> Result<(OwnerReference, Value), OwnerError> {
     let (api_version, plural) = discover_resource(transport, api_version, &kind).await?;
     let [encoded_namespace, plural, object] = [namespace, &plural, &name].map(encode);
     let root = api_root(&api_version);
@@ -189,12 +208,13 @@ pub(super) async fn resolve(
     if !object["metadata"]["deletionTimestamp"].is_null() {
         return Err(missing());
     }
-    Ok(Some(OwnerReference {
+    let reference = OwnerReference {
         api_version,
         kind,
         name,
         uid,
-    }))
+    };
+    Ok((reference, object))
 }
 
 /// Reads `owner` again by name and returns its current reference, or `None` if it no longer exists.

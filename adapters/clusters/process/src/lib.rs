@@ -23,6 +23,7 @@ mod table;
 mod termination;
 mod tree;
 mod unidentified;
+mod watchdog;
 
 use self::{
     node::{NODE, Node},
@@ -32,17 +33,17 @@ use self::{
     table::ProcessTable,
 };
 use async_trait::async_trait;
-use evenkeel_api::waits::PendingReason;
+use evenkeel_api::{pod::OwnerReference, waits::PendingReason};
 use evenkeel_core::{
     Revision,
     input::Failure,
     observed::{Error, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
 use evenkeel_port::{
-    Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, ListParams, LogError,
-    LogParams, LogText, Request,
+    Binding, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, Lifetime,
+    LifetimeError, ListParams, LogError, LogParams, LogText, Ownership, Request,
     template::{FieldPath, PodTemplate, modify_manifest},
-    util::inspect,
+    util::{inspect, lock},
 };
 use evenkeel_store::{SharedStore, StoreClient};
 use futures::stream::BoxStream;
@@ -265,6 +266,35 @@ impl Cluster for ProcessCluster {
 
     fn inspect(&self) -> Option<&dyn Inspect> {
         Some(self)
+    }
+
+    fn ownership(&self) -> Option<&dyn Ownership> {
+        Some(self)
+    }
+}
+
+/// Processes have no owners. A watchdog ties them to their driver.
+#[async_trait]
+impl Ownership for ProcessCluster {
+    async fn set_lifetime(
+        &self,
+        lifetime: &Lifetime,
+        takes_over: bool,
+    ) -> Result<Binding, LifetimeError> {
+        let (state, mut watchdogs) = (self.node.state_dir.path(), lock(&self.node.watchdogs));
+        let result = watchdogs.set_lifetime(state, self.fleet(), lifetime, takes_over);
+        result.map_err(|error| {
+            tracing::warn!(target: "evenkeel::process", %error, "cannot update the watchdog");
+            Failure::Unreachable.into()
+        })
+    }
+
+    fn take_ownerless(&self) -> bool {
+        false
+    }
+
+    async fn own(&self, _: &OwnerReference) -> Result<(), Failure> {
+        Ok(())
     }
 }
 

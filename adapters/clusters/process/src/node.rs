@@ -11,6 +11,7 @@ use super::{
     termination::{EXIT_POLL_INTERVAL, is_still_running, remaining_signaled, terminated_with},
     tree::ProcessTree,
     unidentified,
+    watchdog::Watchdogs,
 };
 use evenkeel_api::pod::Terminated;
 use evenkeel_core::Name;
@@ -61,6 +62,7 @@ pub(super) struct Node {
     /// The memory limits of the running processes.
     limits: Mutex<MemoryLimits>,
     pub(super) scanner: Scanner,
+    pub(super) watchdogs: Mutex<Watchdogs>,
 }
 
 /// A pod's running process.
@@ -85,6 +87,7 @@ impl Node {
             processes: Mutex::default(),
             limits: Mutex::default(),
             scanner: Scanner::default(),
+            watchdogs: Mutex::default(),
         }
     }
 

@@ -623,7 +623,7 @@ fn touch(path: &Path) -> bool {
 }
 
 /// Writes a file atomically, by renaming a temporary file.
-fn write_atomically(path: &Path, text: &str) -> io::Result<()> {
+pub(super) fn write_atomically(path: &Path, text: &str) -> io::Result<()> {
     let temp_path = path.with_extension("new");
     let written = private_file_options()
         .write(true)

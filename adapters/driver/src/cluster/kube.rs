@@ -1,9 +1,9 @@
-//! `cluster: kube`: connects to the API server with the file's settings, and resolves the owner.
+//! `cluster: kube`: connects to the API server with the file's settings, and checks the owner.
 
-use super::{Backend, CurrentState, list_error, owner::owner, probe};
+use super::{Backend, CurrentState, list_error, probe};
 use crate::{Definition, Error, Options};
 use evenkeel_api::owner::Owner;
-use evenkeel_core::input::Failure;
+use evenkeel_core::input::{Failure, Shutdown};
 use evenkeel_kube::{self as kube, ConnectError, KubeCluster};
 use evenkeel_port::{Cluster, LeaseError, LeaseRequest, ListParams, util::lock};
 use std::{
@@ -31,8 +31,11 @@ pub(super) async fn inspect(
     options: &Options,
 ) -> Result<CurrentState, Error> {
     let startup = Startup::new(definition, options);
-    startup.owner()?;
     let (cluster, location) = startup.wait_for(startup.connect()).await?;
+    // Someone who may only read can still preview a run.
+    if let Err(error) = startup.check_default_owner(&cluster).await {
+        options.warn(&error.to_string());
+    }
     let request = ListParams {
         all: false,
         claims: definition.file().config.uses_claims(),
@@ -74,10 +77,14 @@ impl<'a> Startup<'a> {
         Duration::from_millis(self.definition.file().config.growing.request_timeout.0)
     }
 
-    /// Returns the owner with which the executors are garbage-collected. An error names the file.
-    fn owner(&self) -> Result<Owner, Error> {
-        let name = &self.definition.source.name;
-        owner(self.definition.file()).map_err(|reason| Error::Invalid(format!("{name}: {reason}")))
+    /// Fails if the executors need an owner that the cluster does not allow.
+    async fn check_default_owner(&self, cluster: &KubeCluster) -> Result<(), Error> {
+        let file = self.definition.file();
+        if file.owner.is_some() || file.shutdown == Shutdown::Leave {
+            return Ok(());
+        }
+        let result = timeout(self.request_timeout(), cluster.check_default_owner()).await;
+        result.unwrap_or(Ok(())).map_err(Error::Invalid)
     }
 
     /// Awaits `request` for at most the run's time limit. Logs a waiting message if it is slow.
@@ -159,7 +166,6 @@ impl<'a> Startup<'a> {
     }
 
     async fn open(&self) -> Result<(Backend, String), Error> {
-        let owner = self.owner()?;
         let (cluster, description) = self.connect().await?;
         let lease_file = &self.definition.settings.keys.config.lease_file;
         if let (Some(path), Err(error)) = (lease_file, cluster.check_lease_file()) {
@@ -172,7 +178,14 @@ impl<'a> Startup<'a> {
             let result = timeout(self.request_timeout(), check).await;
             result.unwrap_or(Ok(())).map_err(Error::Invalid)?;
         }
-        let owner = timeout(self.request_timeout(), cluster.resolve_owner(&owner)).await;
+        self.check_default_owner(&cluster).await?;
+        let owner = self
+            .definition
+            .file()
+            .owner
+            .as_ref()
+            .unwrap_or(&Owner::None);
+        let owner = timeout(self.request_timeout(), cluster.resolve_owner(owner)).await;
         let owner = owner
             .map_err(|_| Error::Unreachable("timed out reading the executors' owner".to_owned()))?
             .map_err(|error| Error::Invalid(error.to_string()))?;

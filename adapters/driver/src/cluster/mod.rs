@@ -2,7 +2,6 @@
 
 #[cfg(feature = "kube")]
 mod kube;
-pub mod owner;
 #[cfg(feature = "kube")]
 mod probe;
 #[cfg(all(feature = "process", unix))]
@@ -25,7 +24,7 @@ pub struct Backend {
     /// The connection for Events and token reviews, if the cluster is Kubernetes.
     #[cfg(feature = "kube")]
     pub kube: Option<Arc<evenkeel_kube::KubeCluster>>,
-    /// The object with which the executors are garbage-collected.
+    /// The executors' owner, if one was chosen explicitly.
     pub owner: Option<OwnerReference>,
 }
 

@@ -7,10 +7,7 @@ use self::{
     watch::{FileSnapshot, Observation, Poller},
     work_dirs::WorkDirs,
 };
-use super::{
-    Definition, Options, api::check_workers_can_report, cluster::owner::owner,
-    settings::changed_immutable_keys,
-};
+use super::{Definition, Options, api::check_workers_can_report, settings::changed_immutable_keys};
 use evenkeel_api::owner::Owner;
 use evenkeel_core::{
     Group, Span,
@@ -105,7 +102,8 @@ impl Reloader {
             handles_sighup: false,
             initial_keys: first.settings.keys.clone(),
             overrides,
-            owned_by_driver: owner(first.file()) == Ok(Owner::Driver),
+            owned_by_driver: first.file().cluster == ClusterKind::Kube
+                && first.file().owner == Some(Owner::Driver),
             has_listen_address: options.listen.is_some(),
             start_time: Instant::now(),
             run_for: overrides.run_for.or(first.file().run_for),
@@ -368,8 +366,7 @@ impl Reloader {
                 "`shutdown: leave` requires a restart with `owner: none` under `config`: {reason}"
             ));
         }
-        check_workers_can_report(new, self.has_listen_address)?;
-        owner(new).map(drop)
+        check_workers_can_report(new, self.has_listen_address)
     }
 
     /// Returns the keys that differ from the initial file but cannot change while the fleet is

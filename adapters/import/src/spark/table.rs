@@ -61,7 +61,7 @@ const TABLE: &str = r#"
 spark.app.name | `fleet` | in lower case, with - for invalid characters; long and non-ASCII names get a hash suffix | spark.app.name My App
 spark.kubernetes.executor.podNamePrefix | `fleet` | overrides the application's name, as in Spark | spark.kubernetes.executor.podNamePrefix etl
 spark.kubernetes.namespace | `namespace` | | spark.kubernetes.namespace jobs
-spark.kubernetes.driver.pod.name | `config.owner: {kind: Pod, name: …}` | `owner: driver`, the default inside that pod, does the same | spark.kubernetes.driver.pod.name etl-driver
+spark.kubernetes.driver.pod.name | `config.owner: {kind: Pod, name: …}` | inside that pod, `owner: driver` does the same | spark.kubernetes.driver.pod.name etl-driver
 spark.master | not needed | the cluster is found as kubectl finds it; `evenkeel run --context` selects another
 spark.submit.deployMode | not needed | Evenkeel runs where it is started
 spark.kubernetes.context | not needed | set on the command line: `evenkeel run --context NAME`

@@ -1,6 +1,6 @@
 //! The methods of [`Handle`] that wait for a status.
 
-use super::{Handle, NotReached};
+use super::{Handle, NotReached, RunError};
 use crate::status::{BlockedReason, GroupView};
 use evenkeel_core::{
     Group, Status, Time,
@@ -30,6 +30,9 @@ pub enum WaitError {
     /// The fleet has ended, or is shutting down.
     #[error("the fleet ended before its executors were ready")]
     Ended,
+    /// The fleet could not start.
+    #[error(transparent)]
+    Failed(RunError),
 }
 
 /// Returns whether the group has all its executors, and at most has to remove others.
@@ -65,7 +68,7 @@ impl Handle {
     pub async fn wait_until_ready(&self) -> Result<Arc<Status>, WaitError> {
         let since = self.now();
         // Wait for the task to process all earlier commands.
-        self.snapshot().await.map_err(|_| WaitError::Ended)?;
+        self.snapshot().await.map_err(|_| self.end_error())?;
         let mut receiver = self.status();
         loop {
             if self.requested_shutdown().is_some() {
@@ -86,8 +89,13 @@ impl Handle {
             {
                 return Err(error);
             }
-            receiver.changed().await.map_err(|_| WaitError::Ended)?;
+            receiver.changed().await.map_err(|_| self.end_error())?;
         }
+    }
+
+    fn end_error(&self) -> WaitError {
+        let failure = lock(&self.desired).failure.clone();
+        failure.map_or(WaitError::Ended, WaitError::Failed)
     }
 
     fn wait_error(&self, groups: &BTreeMap<Group, GroupView>, since: Time) -> Option<WaitError> {

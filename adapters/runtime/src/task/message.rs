@@ -2,8 +2,7 @@
 
 use crate::{Closed, Flight};
 use evenkeel_core::{
-    Config, ExecutorId, Group, Name, Snapshot, Status, config::GroupConfig, input::Shutdown,
-    observed::Input,
+    Config, ExecutorId, Group, Name, Snapshot, Status, config::GroupConfig, observed::Input,
 };
 use std::{sync::Arc, time::Duration};
 use tokio::sync::{mpsc, oneshot};
@@ -21,8 +20,8 @@ pub(crate) enum Message {
         reason: Name,
         within: Duration,
     },
-    /// The engine has dropped the fleet. Shut down in this mode, unless a shutdown has begun.
-    Dropped(Shutdown),
+    /// The engine has dropped the fleet. Shut down, unless a shutdown has begun.
+    Dropped,
     /// Sets a group's config. A desired-state change follows.
     GroupConfig(Group, Box<GroupConfig>),
     /// Sets the fleet's config. An input follows.

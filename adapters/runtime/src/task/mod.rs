@@ -6,6 +6,8 @@ pub(crate) mod clock;
 pub(crate) mod credentials;
 pub(crate) mod disk;
 pub(crate) mod eviction_protection;
+mod lease_requests;
+mod lifetime;
 pub(crate) mod lost;
 pub(crate) mod message;
 pub(crate) mod node_avoidance;
@@ -18,6 +20,8 @@ pub(crate) mod write_permit;
 use self::{
     actions::PendingAction,
     clock::Clock,
+    lease_requests::LeaseRequests,
+    lifetime::{Attempt, LifetimeState},
     lost::{LostExecutors, kill_as_unhealthy},
     message::Message,
     owner::OwnerState,
@@ -29,7 +33,7 @@ use super::{
     diagnostic::Diagnostic,
     groups::{desired::DesiredState, request::RequestMaker},
     handle::{Event, Handle, RunError},
-    lease::{self, LeaseKeeper, LeaseStep, numbers::Numbers},
+    lease::{LeaseKeeper, numbers::Numbers},
     published::Publisher,
     record::{buffer::RecordBuffer, flight::Recorder, truncate::truncate_refusal},
     reporting::{costs, meter::Meter, pending_reasons::PendingReasons, tracker::DiagnosticTracker},
@@ -45,7 +49,7 @@ use evenkeel_core::{
 use evenkeel_port::{
     Cluster, ListParams, Observer, Step,
     template::{Template, spreads_over_zones},
-    util::{inspect, lock, wall_clock},
+    util::{inspect, lock},
 };
 use futures_util::StreamExt;
 use std::{collections::BTreeMap, io, sync::Arc, time::Duration};
@@ -77,6 +81,7 @@ pub(super) struct Task {
     pub api_ca: Option<watch::Receiver<String>>,
     pub numbers: Numbers,
     pub owner_state: OwnerState,
+    pub lifetime: LifetimeState,
     pub replacements: node_avoidance::Replacements,
     /// Set when a group may have been removed and its state should be dropped.
     pub needs_group_cleanup: bool,
@@ -110,7 +115,13 @@ pub(super) struct Task {
 pub(super) enum TaskResult {
     Nothing,
     Stream(RequestId),
-    Lease(Lease, LeaseResult),
+    /// The result of a lease operation, and of the change of the lifetime that belongs to it.
+    Lease(Lease, LeaseResult, Option<Box<Attempt>>),
+    /// The executors' lifetime has to be set again.
+    LifetimeDue,
+    LifetimeSet(Attempt),
+    /// No owner is possible, for this reason. The lease has been released.
+    NoOwner(String),
     /// The grace period of an executor reported as failed has expired. It is killed unless it has
     /// reconnected.
     GraceExpired(ExecutorId, Name, Instant),
@@ -167,6 +178,14 @@ impl Task {
             };
             let input = match wakeup {
                 Wakeup::Message(message) => self.on_message(message),
+                Wakeup::TaskFinished(Ok(TaskResult::NoOwner(message))) => {
+                    let error = RunError::NoOwner(message.clone());
+                    lock(&self.handle.desired).failure = Some(error.clone());
+                    self.emit_diagnostics([Diagnostic::LifetimeNotSet { message }]);
+                    self.flush_record();
+                    self.meter.reset_gauges();
+                    return Err(error);
+                }
                 Wakeup::TaskFinished(Ok(result)) => self.on_task_finished(result),
                 Wakeup::TaskFinished(Err(error)) if error.is_panic() => {
                     std::panic::resume_unwind(error.into_panic())
@@ -212,8 +231,16 @@ impl Task {
     /// Handles a finished background task and returns the resulting controller input, if any.
     fn on_task_finished(&mut self, result: TaskResult) -> Option<Input> {
         match result {
-            TaskResult::Nothing => {}
-            TaskResult::Lease(lease, result) => return self.on_lease_result(lease, result),
+            TaskResult::Nothing | TaskResult::NoOwner(_) => {}
+            TaskResult::Lease(lease, result, attempt) => {
+                match attempt {
+                    Some(attempt) => self.on_lifetime_set(*attempt),
+                    None => self.renew_lifetime(&result),
+                }
+                return self.on_lease_result(lease, result);
+            }
+            TaskResult::LifetimeDue => return self.on_lifetime_due(),
+            TaskResult::LifetimeSet(attempt) => self.on_lifetime_set(attempt),
             TaskResult::Stream(request) => drop(self.streams.remove(&request)),
             TaskResult::GraceExpired(executor, reason, at) => {
                 return self.lost.expire(executor, reason, at);
@@ -318,7 +345,8 @@ impl Task {
                     self.lost.set_timer(executor, timer);
                 }
             }
-            Message::Dropped(mode) => {
+            Message::Dropped => {
+                let mode = lock(&self.handle.desired).drop_mode();
                 self.observe(Step::Dropped(mode));
                 let mut desired = lock(&self.handle.desired);
                 if desired.shutdown.is_none() {
@@ -645,24 +673,19 @@ impl Task {
         }
         let is_last = matches!(operation, LeaseOperation::GiveUp | LeaseOperation::Remove);
         let cleanups = is_last.then(|| self.finish_pool_cleanups());
-        let (clock, cluster) = (self.clock.clone(), self.cluster.clone());
+        let lifetime = self.lifetime_step(&operation);
         let third = Span(self.controller.config().living.lease_duration.0 / 3);
-        let time_limit = duration(third).min(self.request_timeout());
+        let requests = LeaseRequests {
+            clock: self.clock.clone(),
+            cluster: self.cluster.clone(),
+            time_limit: duration(third).min(self.request_timeout()),
+        };
         self.tasks.spawn(async move {
             // The cleanups need the lease.
             if let Some(cleanups) = cleanups {
                 cleanups.await;
             }
-            match lease {
-                Lease::Off => TaskResult::Lease(Lease::Off, lease::always_ours(&operation)),
-                Lease::On(mut keeper) => {
-                    let operation_future =
-                        run_lease_operation(&clock, &*cluster, &mut keeper, operation);
-                    let result = timeout(time_limit, operation_future).await;
-                    let result = result.unwrap_or(LeaseResult::Failed(Failure::TimedOut));
-                    TaskResult::Lease(Lease::On(keeper), result)
-                }
-            }
+            requests.run(lease, operation, lifetime).await
         });
     }
 }
@@ -694,24 +717,6 @@ async fn forward_watch(
         }
     }
     WatchEnd::Closed
-}
-
-async fn run_lease_operation(
-    clock: &Clock,
-    cluster: &dyn Cluster,
-    keeper: &mut LeaseKeeper,
-    operation: LeaseOperation,
-) -> LeaseResult {
-    let mut step = keeper.begin(clock.now(), wall_clock(cluster), operation);
-    loop {
-        match step {
-            LeaseStep::Say(result) => return result,
-            LeaseStep::Ask(request) => {
-                let response = cluster.lease(request).await;
-                step = keeper.answered(clock.now(), wall_clock(cluster), response);
-            }
-        }
-    }
 }
 
 fn duration(span: Span) -> Duration {

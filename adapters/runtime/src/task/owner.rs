@@ -93,6 +93,15 @@ impl Task {
             .is_some_and(Ownership::take_ownerless)
     }
 
+    /// Gives new executors the owner that the cluster has chosen.
+    pub(super) fn set_default_owner(&mut self, owner: Option<OwnerReference>) {
+        if self.requests().owner != owner {
+            lock(&self.handle.desired).requests_mut().owner = owner;
+            self.owner_state.problem = None;
+            self.refresh_status();
+        }
+    }
+
     /// Starts a repair if the cluster has seen objects without an owner. `listed` is `true` if a
     /// list has just completed.
     pub(crate) fn check_ownerless(&mut self, listed: bool) {

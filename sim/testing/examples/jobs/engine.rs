@@ -145,9 +145,11 @@ pub async fn driver(
     if let Some(job) = all_jobs.clone().find(is_open) {
         return Err(format!("job {job} was never finished").into());
     }
-    if bug != Some(Bug::SkipsShutdown) {
-        handle.shutdown(Shutdown::Delete)?;
-        fleet.finished().await?;
+    if bug == Some(Bug::SkipsShutdown) {
+        // A drop would shut the fleet down.
+        std::mem::forget(fleet);
+        return Ok(());
     }
-    Ok(())
+    handle.shutdown(Shutdown::Delete)?;
+    Ok(fleet.finished().await?)
 }

@@ -134,8 +134,7 @@ fn start_fleet(cluster: &Arc<dyn Cluster>) -> Result<Running> {
         .group(AUTO, 0, template)
         .scale_down_idle(Duration::from_secs(4))
         .keep_targets(true)
-        .emit_actions(true)
-        .on_drop(Shutdown::Delete);
+        .emit_actions(true);
     if rng.u8(..4) == 0 {
         builder = builder.pod_name_prefix("numbered-");
     }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -74,7 +75,18 @@ final class PodExecutors implements ExecutorProvider {
 
   @Override
   public ObjectNode fleetSettings() throws SparkException, IOException {
-    return importSettings(launch.sc.resourceProfileManager().defaultResourceProfile());
+    ObjectNode file = importSettings(launch.sc.resourceProfileManager().defaultResourceProfile());
+    // As in Spark, the executors belong to the driver's pod or to nothing, and never expire.
+    if (!file.path("config").has("owner")) {
+      boolean leavesPods = file.path("shutdown").asText().equals("leave");
+      file.withObject("/config").put("owner", isInPod() && !leavesPods ? "driver" : "none");
+    }
+    return file;
+  }
+
+  private static boolean isInPod() {
+    return System.getenv("KUBERNETES_SERVICE_HOST") != null
+        && new File("/var/run/secrets/kubernetes.io/serviceaccount/token").exists();
   }
 
   @Override

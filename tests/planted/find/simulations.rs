@@ -1,12 +1,16 @@
-//! Detects bugs with the simulation of the operator.
+//! Detects bugs with the simulations of the operator and of the owner that expires.
 
 use evenkeel_planted::{bugs::Bug, switch};
-use evenkeel_sim::operator::run;
+use evenkeel_sim::{expiry, operator};
 
 const SEEDS: u64 = 3000;
 
 /// Describes the first seed on which the bug breaks `invariant`, and which passes without the bug.
-pub fn find(bug: &Bug, invariant: &str) -> Result<String, String> {
+pub fn find(bug: &Bug, simulation: &str, invariant: &str) -> Result<String, String> {
+    let run = match simulation {
+        "expiry" => expiry::run,
+        _ => operator::run,
+    };
     let breaks = |seed: &u64| {
         let violation = switch::with_bug_on_thread(bug, || run(*seed, false).violation);
         violation.is_some_and(|it| it.invariant == invariant)
