@@ -65,9 +65,14 @@ async fn fail_timer(env: &TestEnv, fleet: &Fleet) -> Value {
 }
 
 async fn wait_for_new_timer(env: &TestEnv, fleet: &Fleet, old: &Value) {
+    let name = &fleet.name;
+    let anchor =
+        format!("/apis/coordination.k8s.io/v1/namespaces/{name}/leases/evenkeel-{name}.owner");
     wait_until("the timer is replaced", TIMEOUT, async || {
         let timers = env.admin.timers(&fleet.name).await;
-        timers.len() == 1 && timers[0]["metadata"]["uid"] != *old
+        let anchor = env.admin.get(&anchor).await.expect("the anchor exists");
+        let owner = &anchor["metadata"]["ownerReferences"][0]["uid"];
+        timers.len() == 1 && timers[0]["metadata"]["uid"] == *owner && owner != old
     })
     .await;
 }
@@ -190,7 +195,7 @@ pub async fn no_owner_is_possible(env: &mut TestEnv) {
     let mut rules = permissions();
     let list = rules.as_array_mut().expect("rules");
     list.retain(|rule| rule["resources"][0] != "jobs");
-    let kubeconfig = env.user("without-jobs", rules).await;
+    let kubeconfig = env.user("nobody-much", rules).await;
     let fleet = env.fleet("no-jobs").await;
     assert_refused(env, &fleet, &kubeconfig, "cannot create resource").await;
     let fleet = env.fleet("no-room").await;
