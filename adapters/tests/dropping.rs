@@ -1,7 +1,7 @@
 //! What happens to the executors of a dropped fleet.
 
 use crate::on_fake::{at_target, healthy_cluster, no_engine, template};
-use evenkeel::{FakeCluster, Fleet, Running, Shutdown, api::pod::OwnerReference};
+use evenkeel::{ExecutorId, FakeCluster, Fleet, Running, Shutdown, api::pod::OwnerReference};
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
 
@@ -82,6 +82,27 @@ async fn drop_leaves_executors_that_are_meant_to_outlive_the_driver() {
         sleep(Duration::from_secs(120)).await;
         assert_eq!(pods(&cluster), remaining);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn drain_of_a_busy_executor_ends_with_the_last_handle() {
+    let cluster = healthy_cluster();
+    let builder = Fleet::builder("demo").group("a", 1, template());
+    let fleet = builder.start(Arc::new(cluster.clone()));
+    let fleet = fleet.expect("the fleet starts");
+    sleep(Duration::from_secs(30)).await;
+    let (clone, executor) = (fleet.handle.clone(), ExecutorId::new(1, 1));
+    clone.registered(executor).expect("the fleet is running");
+    clone.busy(executor).expect("the fleet is running");
+    clone
+        .shutdown(Shutdown::Drain)
+        .expect("the fleet is running");
+    drop(fleet);
+    sleep(Duration::from_secs(3600)).await;
+    assert_eq!(pods(&cluster), 1);
+    drop(clone);
+    sleep(Duration::from_secs(120)).await;
+    assert_eq!(pods(&cluster), 0);
 }
 
 #[test]

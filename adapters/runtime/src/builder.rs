@@ -190,7 +190,8 @@ impl FleetBuilder {
     /// a panic. The default is `Delete`. It is `Leave` if the executors are meant to outlive the
     /// driver: with an [`owner`](Self::owner) other than a pod, [without one](Self::without_owner),
     /// or if the [default shutdown](Self::default_shutdown) is `Leave`. A shutdown that was already
-    /// requested keeps its mode. With `Leave`, the executors also outlive a driver that is killed.
+    /// requested keeps its mode, except that by default a drain becomes `Delete` once no handle is left
+    /// to confirm it. With `Leave`, the executors also outlive a driver that is killed.
     ///
     /// Clones of the handle do not delay the shutdown. If you take the `Running` apart, the shutdown
     /// begins when both its handle and its events are dropped, or when no handle is left.
@@ -582,16 +583,17 @@ impl FleetBuilder {
         // already lists the groups.
         span.in_scope(|| task.handle_input(Input::Desired(initial)));
         let task = runtime.spawn(task.run().instrument(span));
-        let guard = |ended| {
+        let guard = |is_shared_by_clones, ended| {
             Arc::new(DropGuard {
                 inputs: handle.inputs.clone(),
                 desired: handle.desired.clone(),
+                is_shared_by_clones,
                 ended,
             })
         };
         let can_block = runtime.runtime_flavor() == RuntimeFlavor::MultiThread;
-        let owner = Some(guard(can_block.then(|| Mutex::new(ended))));
-        handle._alive = Some(guard(None));
+        let owner = Some(guard(false, can_block.then(|| Mutex::new(ended))));
+        handle._alive = Some(guard(true, None));
         handle._ownership = Ownership {
             _guard: owner.clone(),
         };

@@ -20,6 +20,8 @@ const MAX_WAIT: Duration = Duration::from_secs(60);
 pub(crate) struct DropGuard {
     pub inputs: UnboundedSender<Message>,
     pub desired: Arc<Mutex<DesiredState>>,
+    /// Whether every handle shares this guard.
+    pub is_shared_by_clones: bool,
     /// Disconnects when the fleet's task ends. `None` if the drop must not wait for that.
     pub ended: Option<Mutex<Receiver<Infallible>>>,
 }
@@ -33,6 +35,9 @@ impl fmt::Debug for DropGuard {
 impl Drop for DropGuard {
     fn drop(&mut self) {
         let _ = self.inputs.send(Message::Dropped);
+        if self.is_shared_by_clones {
+            let _ = self.inputs.send(Message::LastHandleDropped);
+        }
         // Outside a task, this is usually the end of `main`, and the runtime is about to cancel the
         // fleet's task. Such a thread runs no tasks, so blocking it does not delay the shutdown.
         if let Some(ended) = &self.ended

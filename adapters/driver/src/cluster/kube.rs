@@ -80,7 +80,7 @@ impl<'a> Startup<'a> {
     /// Fails if the executors need an owner that the cluster does not allow.
     async fn check_default_owner(&self, cluster: &KubeCluster) -> Result<(), Error> {
         let file = self.definition.file();
-        if file.owner.is_some() || file.shutdown == Shutdown::Leave {
+        if file.owner.is_some() || file.shutdown == Some(Shutdown::Leave) {
             return Ok(());
         }
         let result = timeout(self.request_timeout(), cluster.check_default_owner()).await;

@@ -22,6 +22,8 @@ pub(crate) enum Message {
     },
     /// The engine has dropped the fleet. Shut down, unless a shutdown has begun.
     Dropped,
+    /// The engine has dropped its last handle, so it can make no more reports.
+    LastHandleDropped,
     /// Sets a group's config. A desired-state change follows.
     GroupConfig(Group, Box<GroupConfig>),
     /// Sets the fleet's config. An input follows.

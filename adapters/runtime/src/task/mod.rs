@@ -42,7 +42,8 @@ use evenkeel_api::pod::OwnerReference;
 use evenkeel_core::{
     Config, ConfigError, Controller, ExecutorId, Group, Name, Output, RequestId, Revision, Span,
     Status, Time,
-    input::{DesiredChange, EngineReport, Failure, LeaseResult},
+    config::EngineMode,
+    input::{DesiredChange, EngineReport, Failure, LeaseResult, Shutdown},
     observed::{ClusterMetric, Input, Outcome, Report, WatchEnd, WatchEvent, ZoneId},
     output::{Action, Cause, LeaseOperation, Notice},
 };
@@ -355,6 +356,18 @@ impl Task {
                         ..DesiredChange::default()
                     };
                     let _ = self.handle.change(&mut desired, change);
+                }
+            }
+            // A drain would wait forever for the executors that were last reported busy.
+            Message::LastHandleDropped => {
+                let desired = lock(&self.handle.desired);
+                let is_stranded = desired.shutdown == Some(Shutdown::Drain)
+                    && desired.drop_mode() == Shutdown::Delete
+                    && desired.requests.config.engine != EngineMode::None
+                    && !desired.is_abandoned;
+                drop(desired);
+                if is_stranded {
+                    let _ = self.handle.shutdown(Shutdown::Delete);
                 }
             }
             Message::GroupConfig(group, config) => {
