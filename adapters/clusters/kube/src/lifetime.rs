@@ -3,16 +3,22 @@
 
 use super::{KubeCluster, OwnerError, expiry::ExpiringOwner, owner};
 use evenkeel_api::{
-    expiry::{self, Anchor, Objects, RENEW_INTERVAL},
+    expiry::{self, Objects, RENEW_INTERVAL},
     pod::OwnerReference,
 };
 use evenkeel_core::input::Failure;
 use evenkeel_port::{Binding, Lifetime, LifetimeError, util::lock};
-use std::sync::{
-    Mutex,
-    atomic::{AtomicBool, Ordering},
+use std::{
+    sync::{
+        Mutex,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
 };
-use tokio::sync::OnceCell;
+use tokio::{sync::OnceCell, time::timeout};
+
+/// How long the check before a start waits for its first response.
+const ANCHOR_READ_TIMEOUT: Duration = Duration::from_millis(1500);
 
 /// What a driver remembers between the calls of `set_lifetime`.
 #[derive(Default)]
@@ -66,18 +72,13 @@ impl KubeCluster {
     #[doc(hidden)]
     pub async fn check_default_owner(&self) -> Result<(), String> {
         let objects = ExpiringOwner(self);
-        // The fleet reports and retries a failed read, such as that of a forbidden Lease.
-        if !matches!(self.driver_pod().await, Ok(None))
-            || !matches!(
-                objects.anchor().await,
-                Ok(None
-                    | Some(Anchor {
-                        has_timer: false,
-                        ..
-                    }))
-            )
-        {
+        if !matches!(self.driver_pod().await, Ok(None)) {
             return Ok(());
+        }
+        // The fleet itself reports a server that is silent or forbids Leases, and retries.
+        match timeout(ANCHOR_READ_TIMEOUT, objects.anchor()).await {
+            Ok(Ok(anchor)) if !anchor.as_ref().is_some_and(|it| it.has_timer) => {}
+            _ => return Ok(()),
         }
         let timer = objects.dry_run_timer(None).await;
         match timer.and_then(|timer| expiry::check_new_timer(&timer)) {
