@@ -1,23 +1,25 @@
-//! Checks a run against the simulator's invariants, and for pods that the driver leaves behind.
+//! Checks each fleet of a run against the simulator's invariants, and for pods that the driver leaves behind.
 
 use crate::{
     Simulation,
     duties::Duties,
-    state::State,
+    state::{Log, State},
     trace::{Event, seconds},
 };
 use evenkeel::{
     ExecutorId, Shutdown, Status, Time,
     api::{labels, pod::Pod},
     core::{
-        ActionId, Controller, Output,
+        ActionId, Controller, Name, Output,
         input::LeaseResult,
         observed::{Input, Outcome},
         output::{Action, LeaseOperation, Why},
     },
+    fake::World,
     port::{Request, Step},
 };
 use evenkeel_sim::invariants::{Checker, Fact, all_invariants};
+use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     sync::Arc,
@@ -27,6 +29,7 @@ use tokio::task;
 /// The invariants against surplus, leaked and duplicated pods. The others test only Evenkeel itself.
 const POD_INVARIANTS: [&str; 3] = ["S1", "S2", "S3"];
 
+#[derive(Clone)]
 pub(crate) struct Checks {
     pub duties: Duties,
     /// Exists once a fleet has started, because it needs the fleet's config.
@@ -41,7 +44,6 @@ pub(crate) struct Checks {
     running: BTreeSet<u32>,
     /// The actions that have no result yet.
     actions: BTreeMap<(u32, ActionId), Sent>,
-    /// The action of the request that is about to be submitted.
     /// The action that each task is submitting. A wrapper may delay a request, so several can be
     /// on their way to the cluster.
     sent: HashMap<task::Id, Sent>,
@@ -63,7 +65,7 @@ pub(crate) struct Sent {
 impl Checks {
     pub fn new(simulation: &Simulation) -> Self {
         Self {
-            duties: Duties::new(simulation.drain_limit, simulation.registration_limit),
+            duties: Duties::new(simulation),
             checker: None,
             has_all_invariants: simulation.has_all_invariants,
             has_fleet_ended: true,
@@ -121,7 +123,80 @@ impl Checks {
     }
 }
 
+/// One fleet's checks, with the parts of the run that they use.
+pub(crate) struct FleetState<'a> {
+    pub checks: &'a mut Checks,
+    fleet: &'a Name,
+    /// Whether this is the fleet that the driver is given, which messages need not name.
+    is_first: bool,
+    world: &'a mut World,
+    manifests: &'a BTreeMap<String, Value>,
+    log: &'a mut Log,
+}
+
 impl State {
+    /// Returns the checks of a fleet, which begin with its first use.
+    pub fn of<'a>(&'a mut self, fleet: &'a Name) -> FleetState<'a> {
+        let checks = self.checks.entry(fleet.clone());
+        FleetState {
+            checks: checks.or_insert_with(|| self.new_checks.clone()),
+            fleet,
+            is_first: *fleet == self.fleet,
+            world: &mut self.world,
+            manifests: &self.manifests,
+            log: &mut self.log,
+        }
+    }
+
+    pub fn each_fleet(&mut self, mut check: impl FnMut(&mut FleetState<'_>)) {
+        for (fleet, checks) in &mut self.checks {
+            check(&mut FleetState {
+                checks,
+                fleet,
+                is_first: *fleet == self.fleet,
+                world: &mut self.world,
+                manifests: &self.manifests,
+                log: &mut self.log,
+            });
+        }
+    }
+
+    /// Fails the run because the driver has not returned `limit` after the end of the faults.
+    pub fn fail_with_timeout(&mut self, limit: evenkeel::Span) {
+        let limit = seconds(limit.0);
+        let mut message = format!("the driver did not finish within {limit} after the faults");
+        for (fleet, checks) in &self.checks {
+            if self.checks.len() > 1 {
+                message += &format!("\nFleet {fleet}:");
+            }
+            message += &checks.describe_fleet();
+        }
+        self.fail("timeout", message);
+    }
+}
+
+impl FleetState<'_> {
+    fn now(&self) -> Time {
+        self.world.now()
+    }
+
+    fn fail(&mut self, key: &str, message: String) {
+        let message = match self.is_first {
+            true => message,
+            false => format!("in fleet {}, {message}", self.fleet),
+        };
+        self.log.fail(self.now(), key, message);
+    }
+
+    /// Fails the run if a controller writes although the simulation cannot observe any.
+    pub fn check_observed(&mut self) {
+        if self.checks.controllers == 0 {
+            let message = "the fleet's cluster hides the controller from the simulation, so nothing \
+                           can be checked\nImplement `port::Wrapper` instead of `Cluster`.";
+            self.fail("unobserved", message.to_owned());
+        }
+    }
+
     fn observe(&mut self, fact: &Fact<'_>) {
         let now = self.now();
         let Some(checker) = &mut self.checks.checker else {
@@ -179,7 +254,7 @@ impl State {
 
     fn on_controller_started(&mut self, process: u32, controller: &Controller) {
         let config = Arc::new(controller.config().clone());
-        let checks = &mut self.checks;
+        let checks = &mut *self.checks;
         checks.running.insert(process);
         checks.dropped = None;
         checks.duties.on_controller_started();
@@ -190,7 +265,11 @@ impl State {
                 .retain(|it| checks.has_all_invariants || POD_INVARIANTS.contains(&it.name()));
             let checker = Checker::with_invariants(self.fleet.clone(), config, invariants);
             checks.checker = Some(checker);
-            for pod in Vec::from_iter(self.world.pods().cloned()) {
+            let own = self
+                .world
+                .pods()
+                .filter(|pod| fleet_of(pod) == Some(&**self.fleet));
+            for pod in Vec::from_iter(own.cloned()) {
                 self.check_pod(&pod, false);
             }
         } else if let Some(checker) = &mut checks.checker {
@@ -216,8 +295,8 @@ impl State {
     fn on_input(&mut self, process: u32, controller: &Controller, at: Time, input: &Input) {
         let event = Event::Input(Box::new(input.clone()));
         self.log.push(self.now(), event);
-        let checks = &mut self.checks;
-        checks.duties.on_input(process, input);
+        let checks = &mut *self.checks;
+        checks.duties.on_input(process, self.world.now(), input);
         match input {
             Input::Answered { action, .. } => drop(checks.actions.remove(&(process, *action))),
             // Without a Lease, a controller does not know the ids of its predecessors.
@@ -252,7 +331,11 @@ impl State {
             }
             Output::Notice(notice) => {
                 let now = self.now();
-                self.log.push(now, Event::Notice(notice.clone()));
+                let event = match self.is_first {
+                    true => Event::Notice(notice.clone()),
+                    false => Event::Text(format!("notice of fleet {}: {notice}", self.fleet)),
+                };
+                self.log.push(now, event);
                 let duties = &mut self.checks.duties;
                 duties.on_notice(process, now, notice, controller.config());
             }
@@ -295,13 +378,13 @@ impl State {
     }
 
     pub fn check_pod(&mut self, pod: &Arc<Pod>, gone: bool) {
-        let Ok(mut view) = self.world.pod_view(pod, &self.fleet) else {
+        let Ok(mut view) = self.world.pod_view(pod, self.fleet) else {
             return;
         };
         let executor = executor_of(pod);
         // The controller knows a pod under its default name, even with `pod_name_prefix`.
         if let Some(executor) = executor {
-            view.name = executor.pod_name(&self.fleet);
+            view.name = executor.pod_name(self.fleet);
         }
         self.observe(&Fact::PodChanged {
             executor,
@@ -338,12 +421,13 @@ impl State {
             let checker = checks.checker.as_ref().zip(executor_of(pod));
             checker.is_some_and(|(checker, executor)| {
                 let late_pods = &checker.ground_truth().late_pods;
-                late_pods.contains(&executor.pod_name(&self.fleet))
+                late_pods.contains(&executor.pod_name(self.fleet))
             }) || checks.late_pods.contains(&pod.metadata.uid)
         };
         let leaked = self.world.pods().filter(|pod| {
             let metadata = &pod.metadata;
             self.manifests.contains_key(&metadata.uid)
+                && fleet_of(pod) == Some(&**self.fleet)
                 && metadata.deletion_timestamp.is_none()
                 && metadata.owner_references.is_empty()
                 && !metadata.labels.contains_key(labels::FINISHED)
@@ -355,13 +439,10 @@ impl State {
             self.fail("leak", message);
         }
     }
+}
 
-    /// Fails the run because the driver has not returned `limit` after the end of the faults.
-    pub fn fail_with_timeout(&mut self, limit: evenkeel::Span) {
-        let (limit, fleet) = (seconds(limit.0), self.checks.describe_fleet());
-        let message = format!("the driver did not finish within {limit} after the faults{fleet}");
-        self.fail("timeout", message);
-    }
+pub(crate) fn fleet_of(pod: &Pod) -> Option<&str> {
+    pod.metadata.labels.get(labels::FLEET).map(String::as_str)
 }
 
 fn executor_of(pod: &Pod) -> Option<ExecutorId> {

@@ -43,6 +43,24 @@ pub(crate) struct Connection {
     pub driver: u32,
 }
 
+/// The connection of the running driver.
+#[derive(Default)]
+pub(crate) struct CurrentConnection(pub Mutex<Option<Connection>>);
+
+/// Returns the driver's connection for another fleet on the same simulated cluster. All faults and
+/// checks apply to that fleet too, and [`Pod::fleet`](crate::Pod::fleet) tells its workers apart.
+///
+/// # Panics
+/// Panics if it is not called from a simulated driver.
+#[must_use]
+pub fn cluster_for(fleet: &str) -> Arc<dyn Cluster> {
+    let current = lock(&crate::shared::<CurrentConnection>().0).clone();
+    Arc::new(Connection {
+        fleet: fleet.into(),
+        ..current.expect("`cluster_for` must be called from a simulated driver")
+    })
+}
+
 /// The type of a request, for the generator and for the fake cluster.
 struct Target(Verb, Kind, fake::Verb);
 
@@ -119,8 +137,9 @@ impl Cluster for Connection {
     async fn list(&self, options: ListParams, limit: Duration) -> Result<Listing, Error> {
         let target = Target(Verb::List, Kind::Pods, fake::Verb::List);
         let describe = || "a list of the pods".to_owned();
+        let fleet = self.fleet.clone();
         let list = self.request(target, describe, move |state, _| {
-            state.world.list_pods(&state.fleet, options)
+            state.world.list_pods(&fleet, options)
         });
         let listed = timeout(limit, list).await;
         Ok(listed.unwrap_or(Err(Failure::TimedOut))?)
@@ -129,8 +148,9 @@ impl Cluster for Connection {
     async fn watch(&self, from: Revision) -> Result<BoxStream<'static, WatchEvent>, WatchEnd> {
         let target = Target(Verb::Watch, Kind::Pods, fake::Verb::Watch);
         let describe = || "a watch request".to_owned();
+        let fleet = self.fleet.clone();
         let open = self.request(target, describe, move |state, _| {
-            state.world.open_pod_watch(&state.fleet, from)
+            state.world.open_pod_watch(&fleet, from)
         });
         let watch = Watch(self.clone(), open.await?);
         Ok(stream::unfold(Some(watch), |watch| async { Some(watch?.next().await) }).boxed())
@@ -141,9 +161,11 @@ impl Cluster for Connection {
             return self.write_immediately(&request);
         };
         let describe = move || format!("the request to {what} {name}");
-        let sent = self.state().checks.take_sent();
+        let fleet = self.fleet.clone();
+        self.state().of(&fleet).check_observed();
+        let sent = self.state().of(&fleet).checks.take_sent();
         self.request(target, describe, move |state, is_late| {
-            apply_write(state, &request, sent, is_late)
+            apply_write(state, &fleet, &request, sent, is_late)
         })
         .await
     }
@@ -157,8 +179,12 @@ impl Cluster for Connection {
         };
         let target = Target(Verb::Lease, Kind::Leases, verb);
         let describe = || format!("the request to {what} the Lease");
+        let fleet = self.fleet.clone();
+        if !matches!(request, LeaseRequest::Get) {
+            self.state().of(&fleet).check_observed();
+        }
         self.request(target, describe, move |state, _| {
-            state.world.lease(&state.fleet, &request)
+            state.world.lease(&fleet, &request)
         })
         .await
     }
@@ -196,11 +222,11 @@ impl Simulated for Connection {
     }
 
     fn driver_name(&self) -> String {
-        self.state().checks.holder()
+        self.state().of(&self.fleet).checks.holder()
     }
 
     fn observer(&self) -> Arc<dyn Observer> {
-        let controller = self.state().checks.next_controller();
+        let controller = self.state().of(&self.fleet).checks.next_controller();
         Arc::new(ControllerObserver(self.clone(), controller))
     }
 }
@@ -223,7 +249,13 @@ fn classify(request: &Request) -> Option<(Target, &'static str, Name)> {
     Some((Target(verb, kind, api_verb), what, name.clone()))
 }
 
-fn apply_write(state: &mut State, request: &Request, sent: Option<Sent>, is_late: bool) -> Outcome {
+fn apply_write(
+    state: &mut State,
+    fleet: &Name,
+    request: &Request,
+    sent: Option<Sent>,
+    is_late: bool,
+) -> Outcome {
     let mut manifest = serde_json::Value::Null;
     if let Request::Create { manifest: text, .. } | Request::CreateClaim { manifest: text, .. } =
         request
@@ -238,7 +270,7 @@ fn apply_write(state: &mut State, request: &Request, sent: Option<Sent>, is_late
             .add_owner(owner["uid"].as_str().unwrap_or_default());
     }
     let before = state.world.revision();
-    let outcome = state.world.submit(&state.fleet, request);
+    let outcome = state.world.submit(fleet, request);
     // An error may hide that the write took effect.
     let is_applied = state.world.revision() != before;
     if let Request::Create { name, .. } = request
@@ -247,7 +279,7 @@ fn apply_write(state: &mut State, request: &Request, sent: Option<Sent>, is_late
         state.manifests.insert(pod.metadata.uid.clone(), manifest);
     }
     if let Some(sent) = sent.filter(|_| is_applied) {
-        state.check_write(&sent, request, is_late);
+        state.of(fleet).check_write(&sent, request, is_late);
     }
     outcome
 }
@@ -286,7 +318,7 @@ struct ControllerObserver(Connection, u32);
 impl Observer for ControllerObserver {
     fn observe(&self, step: Step<'_>) {
         if let Some(mut state) = self.0.state_if_alive() {
-            state.check_step(self.1, step);
+            state.of(&self.0.fleet).check_step(self.1, step);
         }
     }
 

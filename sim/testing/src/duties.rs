@@ -1,16 +1,20 @@
 //! Checks that the engine registers its executors and confirms their drains. Evenkeel's timeouts
 //! would otherwise hide these omissions, at the cost of minutes and of running tasks.
 
-use crate::trace::seconds;
+use crate::{Simulation, trace::seconds};
 use evenkeel::{
     Config, EngineMode, EngineReport, ExecutorId, Notice, Span, Time,
     core::observed::{Input, Report},
 };
 use std::collections::{BTreeMap, BTreeSet};
 
+#[derive(Clone)]
 pub(crate) struct Duties {
     drain_limit: Span,
+    /// Replaces `drain_limit` while the executor is reported as busy.
+    busy_limit: Span,
     registration_limit: Span,
+    busy: BTreeSet<ExecutorId>,
     /// The executors whose workers are running.
     workers: BTreeSet<ExecutorId>,
     /// The newest controller with which the engine has registered each executor. Controllers
@@ -20,6 +24,7 @@ pub(crate) struct Duties {
 }
 
 /// A report that a controller is waiting for.
+#[derive(Clone)]
 struct OpenDuty {
     duty: Duty,
     controller: u32,
@@ -33,10 +38,12 @@ enum Duty {
 }
 
 impl Duties {
-    pub fn new(drain_limit: Span, registration_limit: Span) -> Self {
+    pub fn new(simulation: &Simulation) -> Self {
         Self {
-            drain_limit,
-            registration_limit,
+            drain_limit: simulation.drain_limit,
+            busy_limit: simulation.drain_limit.max(simulation.time_limit),
+            registration_limit: simulation.registration_limit,
+            busy: BTreeSet::new(),
             workers: BTreeSet::new(),
             registered: BTreeMap::new(),
             open: BTreeMap::new(),
@@ -66,11 +73,41 @@ impl Duties {
     /// Ends the engine's duties toward an executor.
     pub fn forget(&mut self, executor: ExecutorId) {
         self.workers.remove(&executor);
+        self.busy.remove(&executor);
         self.open.remove(&executor);
     }
 
-    pub fn on_input(&mut self, controller: u32, input: &Input) {
+    /// Returns how long the engine may take to confirm the executor's drain.
+    fn drain_limit(&self, executor: &ExecutorId) -> Span {
+        match self.busy.contains(executor) {
+            true => self.busy_limit,
+            false => self.drain_limit,
+        }
+    }
+
+    /// Restarts the time for a drain, because its executor has become busy or idle.
+    fn restart_drain(&mut self, now: Time, executor: &ExecutorId) {
+        let deadline = now.after(self.drain_limit(executor));
+        let open = self.open.get_mut(executor);
+        if let Some(open) = open.filter(|open| open.duty == Duty::ConfirmDrain) {
+            open.deadline = deadline;
+        }
+    }
+
+    pub fn on_input(&mut self, controller: u32, now: Time, input: &Input) {
         match input {
+            Input::Report(Report::Engine(EngineReport::Busy(executor))) => {
+                let is_change = self.busy.insert(*executor);
+                if is_change {
+                    self.restart_drain(now, executor);
+                }
+            }
+            Input::Report(Report::Engine(EngineReport::Idle { executor, .. })) => {
+                let is_change = self.busy.remove(executor);
+                if is_change {
+                    self.restart_drain(now, executor);
+                }
+            }
             Input::Report(Report::Engine(EngineReport::Registered(executor))) => {
                 let newest = self.registered.entry(*executor).or_default();
                 *newest = controller.max(*newest);
@@ -114,7 +151,7 @@ impl Duties {
                 self.open.insert(*executor, duty);
             }
             Notice::Drain { executor, .. } if is_registered(executor) => {
-                let duty = due(Duty::ConfirmDrain, self.drain_limit);
+                let duty = due(Duty::ConfirmDrain, self.drain_limit(executor));
                 self.open.entry(*executor).or_insert(duty);
             }
             Notice::Drain { executor, .. }
@@ -144,7 +181,7 @@ impl Duties {
                 format!(
                     "the drain of executor {executor} was not confirmed within {}\nCall \
                      `Handle::drained` once it has no work, or raise `Simulation::drain_limit`.",
-                    seconds(self.drain_limit.0)
+                    seconds(self.drain_limit(executor).0)
                 ),
             ),
         })

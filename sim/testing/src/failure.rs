@@ -1,12 +1,12 @@
 //! The report of a failed check.
 
 use crate::{
-    replay::{Token, test_name},
+    replay::{Token, test_file_name},
     run::Plan,
     state::{Log, lock},
     trace::seconds,
 };
-use evenkeel::Time;
+use evenkeel::{Span, Time};
 use std::{
     env,
     error::Error,
@@ -36,8 +36,8 @@ pub(crate) struct Problem {
     pub message: String,
 }
 
-/// A seed that fails or does not repeat. `Display` and `Debug` give the full report, whose wording
-/// may change.
+/// A seed that fails or does not repeat, or a situation that no seed has reached. `Display` and
+/// `Debug` give the full report, whose wording may change.
 pub struct Failure(Box<Report>);
 
 struct Report {
@@ -50,10 +50,12 @@ struct Report {
     last_events: Vec<String>,
     difference: Option<[String; 2]>,
     flight_records: io::Result<Vec<PathBuf>>,
+    /// Whether the problem concerns all seeds together, so that there is no run to show.
+    is_of_all_seeds: bool,
 }
 
 impl Failure {
-    /// Returns the seed.
+    /// Returns the seed, or 0 if no seed has reached a situation.
     #[must_use]
     pub fn seed(&self) -> u64 {
         self.0.token.seed
@@ -107,7 +109,25 @@ impl Failure {
             last_events: last_events.iter().map(ToString::to_string).collect(),
             problem: log.problem,
             difference,
+            is_of_all_seeds: false,
         }))
+    }
+
+    pub(crate) fn unreached(situation: &str, seeds: u64) -> Self {
+        let message = format!(
+            "none of {seeds} seeds reached {situation:?}\nRun more seeds or other faults, and check \
+             that your code calls `reached` with this text."
+        );
+        let mut log = Log::default();
+        log.fail(Time(0), situation, message);
+        let mut failure = Self::new(&Plan::new(0, Span(0), Vec::new()), 0, log, None);
+        failure.0.is_of_all_seeds = true;
+        failure
+    }
+
+    /// Returns the run that has failed, if one has.
+    pub(crate) fn failed_run(&self) -> Option<&Token> {
+        (self.0.problem.is_some() && !self.0.is_of_all_seeds).then_some(&self.0.token)
     }
 }
 
@@ -138,6 +158,9 @@ impl Report {
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let report = &self.0;
+        if report.is_of_all_seeds {
+            return writeln!(f, "{}", self.message());
+        }
         if let Some(problem) = &report.problem {
             report.write_problem(problem, f)?;
         }
@@ -166,8 +189,7 @@ impl fmt::Debug for Failure {
 impl Error for Failure {}
 
 fn write_flight_records(log: &Log, seed: u64) -> io::Result<Vec<PathBuf>> {
-    let test = test_name().unwrap_or_else(|| "main".to_owned());
-    let test = test.replace(|it: char| !it.is_alphanumeric() && it != '_', "-");
+    let test = test_file_name().unwrap_or_else(|| "main".to_owned());
     let directory = output_directory().join(test);
     let mut paths = Vec::new();
     for (record, driver) in log.flights.iter().flatten().zip(1..) {

@@ -94,6 +94,7 @@ pub(crate) enum Scripted {
 #[derive(Clone)]
 pub(crate) enum Injection {
     Generated(Fault, Event),
+    Scripted(Fault, Event),
     Custom(String, Change),
 }
 
@@ -120,7 +121,7 @@ pub(crate) fn draw(
     }
     for (at, scripted) in scripted {
         let injection = match scripted.clone() {
-            Scripted::Kind(fault) => Injection::Generated(fault, draw_one(rng.u64(..), fault)),
+            Scripted::Kind(fault) => Injection::Scripted(fault, draw_one(rng.u64(..), fault)),
             Scripted::Custom(description, change) => Injection::Custom(description, change),
         };
         faults.push((*at, injection));

@@ -19,7 +19,12 @@ use std::{collections::BTreeMap, sync::Arc};
 pub(crate) struct ActiveFaults {
     /// The end of each lasting condition of the cluster, by its name.
     ends: BTreeMap<&'static str, Time>,
-    requests: Vec<(Fault, Verb, RequestFault)>,
+    /// The faults that wait for a request, each with its index in the plan.
+    requests: Vec<(usize, Fault, Verb, RequestFault)>,
+    /// The descriptions of the scripted faults that have had no effect yet, by their index in the plan.
+    pub scripted: BTreeMap<usize, String>,
+    /// Whether a scripted fault waits for its victim, which a random fault may have taken.
+    pub is_patient: bool,
     crash: Option<CrashAtWrite>,
     spare_nodes: u32,
 }
@@ -42,33 +47,68 @@ impl Injection {
     /// Returns how long the fault lasts at most.
     pub fn duration(&self) -> Span {
         match self {
-            Self::Generated(_, Event::NodeLost { back, .. }) => *back,
-            Self::Generated(_, event) => event.lasts(),
+            Self::Generated(_, event) | Self::Scripted(_, event) => match event {
+                Event::NodeLost { back, .. } => *back,
+                _ => event.lasts(),
+            },
             Self::Custom(..) => Span(0),
+        }
+    }
+
+    /// Returns the name of a fault that the test has scripted.
+    pub fn scripted_name(&self) -> Option<String> {
+        match self {
+            Self::Generated(..) => None,
+            Self::Scripted(fault, _) => Some(format!("{fault:?}")),
+            Self::Custom(description, _) => Some(format!("{description:?}")),
         }
     }
 }
 
 impl State {
-    pub fn inject(&mut self, injection: Injection) {
+    /// Applies the fault with this `index` in the plan.
+    pub fn inject(&mut self, index: usize, injection: Injection) {
         self.pods_changed = true;
-        match injection {
-            Injection::Generated(fault, event) => {
-                if let Some(description) = self.apply(fault, &event) {
-                    self.record_fault(Some(fault), description);
+        let has_effect = match &injection {
+            Injection::Generated(fault, event) | Injection::Scripted(fault, event) => {
+                if let Event::Call { verb, fate } = *event {
+                    return self.faults.requests.push((index, *fault, verb, fate));
                 }
+                let description = self.apply(event);
+                let recorded = description.map(|it| self.record_fault(Some(*fault), it));
+                recorded.is_some()
             }
             Injection::Custom(description, change) => {
-                self.record_fault(None, description);
+                self.record_fault(None, description.clone());
+                let before = format!("{:?}", self.world);
                 change(&mut self.world);
+                before != format!("{:?}", self.world)
             }
+        };
+        if has_effect {
+            self.faults.scripted.remove(&index);
+        } else if self.faults.is_patient && matches!(injection, Injection::Scripted(..)) {
+            let retry_at = self.now().after(Span::seconds(1));
+            self.set_timer(retry_at, move |state| state.inject(index, injection));
         }
     }
 
-    /// Discards the faults that still wait for a request.
+    /// Discards the random faults that still wait for a request.
     pub fn discard_waiting_faults(&mut self) {
-        self.faults.requests.clear();
-        self.faults.crash = None;
+        let faults = &mut self.faults;
+        (faults.requests).retain(|(index, ..)| faults.scripted.contains_key(index));
+        faults.crash = None;
+    }
+
+    /// Fails the run, which is over, if a scripted fault has had no effect.
+    pub fn check_script(&mut self) {
+        if let Some((_, fault)) = self.faults.scripted.pop_first() {
+            let message = format!(
+                "the scripted fault {fault} had no effect\nIt found no victim, or came after the \
+                 driver had returned. Choose another time."
+            );
+            self.fail(fault, message);
+        }
     }
 
     pub fn is_api_reachable(&self) -> bool {
@@ -82,7 +122,7 @@ impl State {
     }
 
     /// Returns a description of the event's effect, or `None` if it has none yet.
-    fn apply(&mut self, fault: Fault, event: &Event) -> Option<String> {
+    fn apply(&mut self, event: &Event) -> Option<String> {
         let duration = seconds(event.lasts().0);
         Some(match *event {
             Event::Pod { pod, fate } => self.apply_to_pod(pod, fate)?,
@@ -128,10 +168,6 @@ impl State {
                 self.world.stall_watches();
                 "the pod watch silently stops delivering events".to_owned()
             }
-            Event::Call { verb, fate } => {
-                self.faults.requests.push((fault, verb, fate));
-                return None;
-            }
             Event::Crash { back, .. } => {
                 self.crash_driver(back)?;
                 format!("the driver crashes, and restarts after {duration}")
@@ -149,7 +185,7 @@ impl State {
                 let until = self.faults.ends.get("pause");
                 (self.driver.is_some() && until.is_none()).then_some(())?;
                 self.end_after("pause", lasts, |_| {});
-                self.checks.duties.extend(lasts);
+                self.each_fleet(|fleet| fleet.checks.duties.extend(lasts));
                 self.commands.push(DriverCommand::Pause(lasts));
                 format!("the driver is frozen for {duration}")
             }
@@ -227,7 +263,9 @@ impl State {
     }
 
     fn take_lease(&mut self) -> Option<()> {
-        let (name, newest) = (World::lease_name(&self.fleet), self.checks.holder());
+        let turn = self.log.faults.len() % self.checks.len();
+        let (fleet, checks) = self.checks.iter().nth(turn)?;
+        let (name, newest) = (World::lease_name(fleet), checks.holder());
         let mut api = self.world.api("another client");
         let mut lease = api.get_lease(&name).ok()?;
         // A driver that waits for the Lease would take any change for a sign of a live holder, and
@@ -244,7 +282,7 @@ impl State {
     fn crash_driver(&mut self, downtime: Span) -> Option<()> {
         self.driver.take()?;
         self.faults.ends.remove("pause");
-        self.check_driver_ended();
+        self.each_fleet(|fleet| fleet.check_driver_ended());
         self.commands.push(DriverCommand::Kill);
         self.set_timer(self.now().after(downtime), |state| {
             state.commands.push(DriverCommand::Start);
@@ -263,10 +301,11 @@ impl State {
             crash.writes_remaining -= 1;
         }
         let mut waiting = self.faults.requests.iter();
-        let Some(index) = waiting.position(|(_, waits_for, _)| *waits_for == verb) else {
+        let Some(index) = waiting.position(|(_, _, waits_for, _)| *waits_for == verb) else {
             return RequestEffect::default();
         };
-        let (fault, _, request_fault) = self.faults.requests.remove(index);
+        let (index, fault, _, request_fault) = self.faults.requests.remove(index);
+        self.faults.scripted.remove(&index);
         let (effect, what) = effect_of(request_fault);
         self.record_fault(Some(fault), format!("{} {what}", describe()));
         effect

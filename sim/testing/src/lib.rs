@@ -45,6 +45,7 @@
 mod checks;
 mod cluster;
 mod duties;
+mod expect;
 mod failure;
 mod fault;
 mod hosts;
@@ -52,6 +53,7 @@ mod inject;
 mod outcome;
 mod panics;
 mod pod;
+mod regressions;
 mod replay;
 mod run;
 mod search;
@@ -60,6 +62,8 @@ mod simulation;
 mod state;
 mod trace;
 
+pub use cluster::cluster_for;
+pub use expect::reached;
 pub use failure::Failure;
 pub use fault::Fault;
 pub use outcome::Outcome;

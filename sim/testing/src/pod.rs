@@ -3,6 +3,7 @@
 use evenkeel::{
     ExecutorId,
     api::{self, labels, view::main_container},
+    core::Name,
 };
 use serde_json::Value;
 use std::{
@@ -22,6 +23,7 @@ pub struct Pod(Arc<Inner>);
 struct Inner {
     id: ExecutorId,
     name: String,
+    fleet: Name,
     group: String,
     env: BTreeMap<String, String>,
     is_terminating: AtomicBool,
@@ -40,6 +42,12 @@ impl Pod {
     #[must_use]
     pub fn name(&self) -> &str {
         &self.0.name
+    }
+
+    /// Returns the name of the executor's fleet.
+    #[must_use]
+    pub fn fleet(&self) -> &str {
+        &self.0.fleet
     }
 
     /// Returns the executor's group.
@@ -76,6 +84,7 @@ impl Pod {
         Some(Self(Arc::new(Inner {
             id: pod_labels.get(labels::EXECUTOR)?.parse().ok()?,
             name: pod.metadata.name.clone(),
+            fleet: pod_labels.get(labels::FLEET)?.as_str().into(),
             group: pod_labels.get(labels::GROUP)?.clone(),
             env: environment(pod, manifest),
             is_terminating: AtomicBool::new(false),

@@ -23,7 +23,7 @@ impl Token {
         }))
     }
 
-    fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let (seed, rest) = text.split_once(':')?;
         let (period, faults) = rest.split_once(':').unwrap_or((rest, ""));
         let faults = faults.split_terminator(',').map(|it| it.parse().ok());
@@ -57,7 +57,13 @@ impl fmt::Display for Token {
 }
 
 /// Returns the name of the current test, which the test harness gives to its thread.
-pub(crate) fn test_name() -> Option<String> {
+fn test_name() -> Option<String> {
     let thread = thread::current();
     thread.name().filter(|it| *it != "main").map(str::to_owned)
+}
+
+/// Returns the name of the current test in a form that is valid in a path.
+pub(crate) fn test_file_name() -> Option<String> {
+    let is_special = |it: char| !it.is_alphanumeric() && it != '_';
+    Some(test_name()?.replace(is_special, "-"))
 }

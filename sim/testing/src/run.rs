@@ -7,12 +7,14 @@
 
 use crate::{
     Pod, Simulation,
-    cluster::Connection,
+    cluster::{Connection, CurrentConnection},
+    expect::{DriverResult, Observed},
     fault::Injection,
     hosts::{DRIVER, Hosts},
     outcome::Exit,
     panics, shared,
     state::{DriverCommand, Log, State, lock},
+    trace::seconds,
 };
 use evenkeel::{Span, Time};
 use futures::future::LocalBoxFuture;
@@ -21,7 +23,7 @@ use std::{
     collections::BTreeMap,
     panic::{AssertUnwindSafe, catch_unwind},
     rc::Rc,
-    sync::{Arc, Mutex},
+    sync::{Arc, Mutex, OnceLock},
     thread,
 };
 
@@ -38,10 +40,46 @@ pub(crate) struct Plan {
     pub period: Span,
     /// The faults, each with its index among all faults of the seed.
     pub faults: Vec<(usize, (Time, Injection))>,
+    /// The driver's result in the seed's run without faults, once it was needed.
+    expected: Arc<OnceLock<Option<DriverResult>>>,
+}
+
+impl Plan {
+    pub fn new(seed: u64, period: Span, faults: Vec<(Time, Injection)>) -> Self {
+        Self {
+            seed,
+            period,
+            faults: faults.into_iter().enumerate().collect(),
+            expected: Arc::default(),
+        }
+    }
+
+    /// Returns the same plan with other faults.
+    pub fn with_faults(&self, faults: &[(usize, (Time, Injection))]) -> Self {
+        Self {
+            faults: faults.to_vec(),
+            ..self.clone()
+        }
+    }
 }
 
 /// Runs a plan. `log` says what to record, and is returned with the run's events and its duration.
 pub(crate) fn run(simulation: &Simulation, plan: &Plan, log: Log) -> (Log, Span) {
+    let (mut log, duration) = run_once(simulation, plan, log);
+    let needs_comparison = log.problem.is_none() && !plan.faults.is_empty();
+    if let Some(result) = log.observed.result.clone().filter(|_| needs_comparison) {
+        let expected = plan.expected.get_or_init(|| {
+            let (log, _) = run_once(simulation, &plan.with_faults(&[]), Log::default());
+            log.observed.result
+        });
+        if let Some(message) = result.difference(expected.as_ref()) {
+            log.fail(Time(duration.0), "result", message);
+        }
+    }
+    (log, duration)
+}
+
+fn run_once(simulation: &Simulation, plan: &Plan, log: Log) -> (Log, Span) {
     let run = || {
         panics::capture(log.is_verbose);
         shared::scope(plan.seed, || Run::new(simulation, plan, log).finish())
@@ -81,14 +119,16 @@ impl<'a> Run<'a> {
         let hosts = simulation.hosts(plan.seed);
         let mut state = State::new(simulation, plan.seed, hosts.clock(), log);
         let mut end = Time(plan.period.0);
-        for (_, (at, injection)) in plan.faults.iter().cloned() {
+        for (index, (at, injection)) in plan.faults.iter().cloned() {
             end = end.max(at.after(injection.duration()));
-            state.set_timer(at, |state| state.inject(injection));
+            if let Some(name) = injection.scripted_name() {
+                let description = format!("{name} at {}", seconds(at.0));
+                state.faults.scripted.insert(index, description);
+            }
+            state.set_timer(at, move |state| state.inject(index, injection));
         }
-        // A scripted fault waits for its request for as long as it takes.
-        if simulation.scripted.is_empty() {
-            state.set_timer(end, State::discard_waiting_faults);
-        }
+        state.faults.is_patient = !simulation.random_faults().is_empty();
+        state.set_timer(end, State::discard_waiting_faults);
         Self {
             simulation,
             hosts,
@@ -108,6 +148,7 @@ impl<'a> Run<'a> {
         }
         let mut state = lock(&self.state);
         state.driver = None;
+        state.log.observed = Observed::take();
         (std::mem::take(&mut state.log), Span(state.now().0))
     }
 
@@ -149,14 +190,17 @@ impl<'a> Run<'a> {
         // A driver may crash while the end of its `main` waits for a shutdown.
         self.returned_at = self.returned_at.filter(|_| state.driver.is_some());
         if let Some(at) = self.returned_at {
-            if !state.checks.is_drop_pending() || now >= at.after(DROP_TIMEOUT) {
-                state.check_leftovers();
+            if !state.checks.values().any(|it| it.is_drop_pending())
+                || now >= at.after(DROP_TIMEOUT)
+            {
+                state.each_fleet(|fleet| fleet.check_leftovers());
+                state.check_script();
                 return false;
             }
         } else if now >= self.deadline {
             state.fail_with_timeout(self.simulation.time_limit);
         } else {
-            state.check_duties();
+            state.each_fleet(|fleet| fleet.check_duties());
         }
         state.log.problem.is_none()
     }
@@ -195,6 +239,7 @@ impl<'a> Run<'a> {
             driver,
         };
         drop(state);
+        *lock(&shared::shared::<CurrentConnection>().0) = Some(connection.clone());
         let main = self.simulation.driver_main(Arc::new(connection));
         self.start(DRIVER, now, Process::Driver(driver), main);
     }
@@ -215,8 +260,12 @@ impl<'a> Run<'a> {
         let mut killed = Vec::new();
         self.workers.retain(|uid, (host, worker)| {
             if !running.contains_key(uid) {
-                state.record(format!("worker {} is killed", worker.id()));
-                state.checks.duties.forget(worker.id());
+                state.record_worker(worker, "is killed");
+                state
+                    .of(&worker.fleet().into())
+                    .checks
+                    .duties
+                    .forget(worker.id());
                 killed.push(host.clone());
             }
             running.contains_key(uid)
@@ -226,8 +275,12 @@ impl<'a> Run<'a> {
             if !self.workers.contains_key(&uid)
                 && let Some(worker) = state.manifests.get(&uid).and_then(|it| Pod::new(&pod, it))
             {
-                state.record(format!("worker {} starts", worker.id()));
-                state.checks.duties.on_worker_started(worker.id());
+                state.record_worker(&worker, "starts");
+                state
+                    .of(&worker.fleet().into())
+                    .checks
+                    .duties
+                    .on_worker_started(worker.id());
                 let host = pod.status.pod_ip.clone().unwrap_or_default();
                 let main = self.simulation.worker_main(worker.clone());
                 self.start(&host, now, Process::Worker(uid.clone()), main);
@@ -237,7 +290,7 @@ impl<'a> Run<'a> {
                 && pod.metadata.deletion_timestamp.is_some()
                 && !worker.is_terminating()
             {
-                state.record(format!("worker {} receives SIGTERM", worker.id()));
+                state.record_worker(worker, "receives SIGTERM");
                 worker.send_sigterm();
             }
         }
@@ -272,8 +325,8 @@ impl<'a> Run<'a> {
                 let mut state = lock(&self.state);
                 let (id, code) = (worker.id(), exit.code);
                 let error = exit.error.map(|it| format!(": {it}")).unwrap_or_default();
-                state.record(format!("worker {id} exits with code {code}{error}"));
-                state.checks.duties.forget(id);
+                state.record_worker(&worker, &format!("exits with code {code}{error}"));
+                state.of(&worker.fleet().into()).checks.duties.forget(id);
                 // With turmoil, the pod may have been removed earlier in the same step.
                 drop(state.world.kill_container(worker.name(), code, None));
                 state.publish_changes();
@@ -284,7 +337,7 @@ impl<'a> Run<'a> {
     fn fail_with_panic(&self, host: Option<&str>, panic: panics::Panic) {
         let worker = self.workers.values().find(|(it, _)| Some(&**it) == host);
         let process = match worker {
-            Some((_, pod)) => format!("worker {}", pod.id()),
+            Some((_, pod)) => lock(&self.state).name_of(pod),
             None if host == Some(DRIVER) => "the driver".to_owned(),
             None => "the test".to_owned(),
         };

@@ -9,7 +9,7 @@ use crate::{
 };
 use evenkeel::Span;
 use evenkeel_sim::search::drop_chunks;
-use std::{collections::BTreeMap, sync::Mutex, thread};
+use std::{collections::BTreeMap, fmt, sync::Mutex, thread};
 
 /// The first seeds run twice, and then one of each `REPEAT_INTERVAL`.
 const REPEAT_FIRST: usize = 8;
@@ -22,6 +22,7 @@ const MAX_SHRINK_RUNS: u32 = 400;
 pub struct Summary {
     seeds: u64,
     faults: BTreeMap<Fault, u64>,
+    reached: BTreeMap<String, u64>,
 }
 
 impl Summary {
@@ -38,11 +39,28 @@ impl Summary {
         self.faults.get(&fault).copied().unwrap_or(0)
     }
 
+    /// Returns the number of seeds that [reached](crate::reached) this situation.
+    #[must_use]
+    pub fn reached(&self, situation: &str) -> u64 {
+        self.reached.get(situation).copied().unwrap_or(0)
+    }
+
     fn add(&mut self, log: &Log) {
         self.seeds += 1;
+        for situation in &log.observed.reached {
+            *self.reached.entry(situation.clone()).or_default() += 1;
+        }
         for fault in log.faults.iter().filter_map(|(fault, _)| *fault) {
             *self.faults.entry(fault).or_default() += 1;
         }
+    }
+}
+
+impl fmt::Display for Summary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} seeds passed", self.seeds)?;
+        let mut faults = self.faults.iter();
+        faults.try_for_each(|(fault, count)| write!(f, ", {count} × {fault:?}"))
     }
 }
 
@@ -53,12 +71,22 @@ struct Found {
     difference: Option<[String; 2]>,
 }
 
+/// Runs the `saved` seeds, which the summary leaves out, and then `seeds`.
 pub(crate) fn search(
     simulation: &Simulation,
+    saved: &[Token],
     seeds: impl Iterator<Item = u64> + Send,
 ) -> Result<Summary, Failure> {
     if let Some(token) = Token::from_env() {
         return replay(simulation, &token);
+    }
+    for token in saved {
+        let checked = check(
+            simulation,
+            plan(simulation, token.seed, token.period),
+            false,
+        );
+        checked.map_err(|found| explain(simulation, *found))?;
     }
     let period = fault_period(simulation).map_err(|found| explain(simulation, *found))?;
     let seeds = Mutex::new(seeds.enumerate());
@@ -84,7 +112,11 @@ pub(crate) fn search(
     }
     let summary = lock(&summary).clone();
     assert!(summary.seeds > 0, "the range of seeds is empty");
-    Ok(summary)
+    let mut expected = simulation.sometimes.iter();
+    match expected.find(|situation| summary.reached(situation) == 0) {
+        Some(situation) => Err(Failure::unreached(situation, summary.seeds)),
+        None => Ok(summary),
+    }
 }
 
 /// Returns the time within which random faults start. By default, this is the duration of a run
@@ -96,23 +128,14 @@ fn fault_period(simulation: &Simulation) -> Result<Span, Box<Found>> {
     if let Some(period) = simulation.fault_period {
         return Ok(period);
     }
-    let plan = Plan {
-        seed: 0,
-        period: Span(0),
-        faults: Vec::new(),
-    };
-    let (_, duration) = check(simulation, plan, false)?;
+    let (_, duration) = check(simulation, Plan::new(0, Span(0), Vec::new()), false)?;
     Ok(Span::seconds(duration.0.div_ceil(1000).max(1)))
 }
 
 fn plan(simulation: &Simulation, seed: u64, period: Span) -> Plan {
     let kinds = simulation.random_faults();
     let faults = fault::draw(seed, &kinds, period, &simulation.scripted);
-    Plan {
-        seed,
-        period,
-        faults: faults.into_iter().enumerate().collect(),
-    }
+    Plan::new(seed, period, faults)
 }
 
 /// Runs a plan, and runs it again if it fails or `repeats` is set.
@@ -154,16 +177,11 @@ fn explain(simulation: &Simulation, mut found: Found) -> Failure {
     let drawn = found.plan.faults.len();
     if let Some(key) = found.log.problem.as_ref().map(|it| it.key.clone()) {
         let fails = |log: &Log| log.problem.as_ref().is_some_and(|it| it.key == key);
-        let (seed, period) = (found.plan.seed, found.plan.period);
+        let whole = found.plan.clone();
         let mut runs = 0..MAX_SHRINK_RUNS;
         found.plan.faults = shrink(found.plan.faults, |faults| {
             runs.next()?;
-            let plan = Plan {
-                seed,
-                period,
-                faults: faults.to_vec(),
-            };
-            let (log, _) = run(simulation, &plan, Log::default());
+            let (log, _) = run(simulation, &whole.with_faults(faults), Log::default());
             let still_fails = fails(&log);
             if still_fails {
                 found.log = log;

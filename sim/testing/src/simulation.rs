@@ -2,9 +2,12 @@
 
 use crate::{
     Failure, Fault, Outcome, Pod, Summary,
+    expect::{DriverResult, Observed},
     fault::Scripted,
     hosts::{Hosts, lockstep::Lockstep},
     outcome::{Exit, exit_of},
+    regressions::Regressions,
+    replay::Token,
     search::search,
 };
 use evenkeel::{Cluster, Span, Time, core::Name, fake::World};
@@ -21,6 +24,7 @@ type Main<T> = Arc<dyn Fn(T) -> LocalBoxFuture<'static, Exit> + Send + Sync>;
 /// - no task of the driver or of a worker has panicked;
 /// - the driver has [registered](Self::registration_limit) each running executor, and has
 ///   [confirmed](Self::drain_limit) each drain;
+/// - each [scripted](Self::inject) fault has had an effect;
 /// - no pod was created twice or beyond the target;
 /// - no pod remains, unless it has an owner or the driver has requested `Shutdown::Leave`.
 #[derive(Clone)]
@@ -30,6 +34,8 @@ pub struct Simulation {
     driver: Option<Main<Arc<dyn Cluster>>>,
     worker: Main<Pod>,
     faults: Option<Vec<Fault>>,
+    excluded: Vec<Fault>,
+    pub(crate) sometimes: Vec<String>,
     pub(crate) scripted: Vec<(Time, Scripted)>,
     pub(crate) fault_period: Option<Span>,
     pub(crate) time_limit: Span,
@@ -67,6 +73,8 @@ impl Simulation {
             driver: None,
             worker: main(|pod: Pod| async move { pod.terminated().await }),
             faults: None,
+            excluded: Vec::new(),
+            sometimes: Vec::new(),
             scripted: Vec::new(),
             fault_period: None,
             time_limit: Span::seconds(1800),
@@ -91,6 +99,34 @@ impl Simulation {
         F: Future<Output: Outcome> + 'static,
     {
         self.driver = Some(main(driver));
+        self
+    }
+
+    /// Like [`driver`](Self::driver), for a driver that returns a result which no fault may change. A
+    /// run fails if its result differs from that of the same seed without faults.
+    pub fn driver_with_result<F, T, E>(
+        self,
+        driver: impl Fn(Arc<dyn Cluster>) -> F + Send + Sync + 'static,
+    ) -> Self
+    where
+        F: Future<Output = Result<T, E>> + 'static,
+        T: fmt::Debug + PartialEq + Send + Sync + 'static,
+        E: fmt::Display,
+    {
+        self.driver(move |cluster| {
+            let running = driver(cluster);
+            async move {
+                let result = DriverResult::new(running.await?);
+                Observed::change(|it| it.result = Some(result));
+                Ok::<_, E>(())
+            }
+        })
+    }
+
+    /// Fails the test unless at least one seed calls [`reached`](crate::reached) with this text. That
+    /// shows that the faults exercise a path of your engine, such as the repetition of a task.
+    pub fn sometimes(mut self, situation: &str) -> Self {
+        self.sometimes.push(situation.to_owned());
         self
     }
 
@@ -138,20 +174,20 @@ impl Simulation {
     }
 
     /// Removes one kind from the random faults, such as a [`Fault::DriverCrash`] that the engine is
-    /// not meant to survive.
+    /// not meant to survive. The order of this call and [`faults`](Self::faults) does not matter.
     pub fn without(mut self, kind: Fault) -> Self {
-        let kinds = self.faults.get_or_insert_with(|| Fault::ALL.to_vec());
-        kinds.retain(|it| *it != kind);
+        self.excluded.push(kind);
         self
     }
 
-    /// Injects a fault at this time of each run. The seed chooses its victim and its duration.
+    /// Injects a fault at this time of each run. The seed chooses its victim and its duration. A run
+    /// fails if the fault has no effect. Among random faults, it first waits for a victim.
     pub fn inject(self, at: Duration, fault: Fault) -> Self {
         self.script(at, Scripted::Kind(fault))
     }
 
     /// Changes the cluster at this time of each run. `description` appears in the report. To end a
-    /// lasting fault, add a second change.
+    /// lasting fault, add a second change. A run fails if the cluster stays the same.
     pub fn inject_with(
         self,
         at: Duration,
@@ -185,7 +221,9 @@ impl Simulation {
     }
 
     /// Sets how soon the driver must call `Handle::drained` after `Notice::Drain`, if the worker keeps
-    /// running. Defaults to 2 minutes. `Duration::MAX` turns the check off.
+    /// running. Defaults to 2 minutes. For an executor that is reported as busy, the time begins when
+    /// it is reported as idle, which must happen within [`time_limit`](Self::time_limit).
+    /// `Duration::MAX` turns the check off.
     pub fn drain_limit(mut self, limit: Duration) -> Self {
         self.drain_limit = limit.into();
         self
@@ -214,40 +252,39 @@ impl Simulation {
     /// variable `EVENKEEL_REPLAY` is set, only the run that it names is executed, and its events are
     /// printed.
     ///
+    /// A failing seed is saved in the package's directory `evenkeel-regressions`, and from then on
+    /// runs before `seeds`.
+    ///
     /// # Panics
     /// Panics with the [report](Failure) of the first seed that fails or does not repeat, and in the
     /// same cases as [`try_check`](Self::try_check).
     #[track_caller]
     pub fn check(&self, seeds: impl IntoIterator<Item = u64, IntoIter: Send>) -> Summary {
-        match self.try_check(seeds) {
-            Ok(summary) => summary,
-            Err(failure) => panic!("{failure}"),
-        }
+        let regressions = Regressions::load();
+        let saved = regressions.as_ref().map_or(&[][..], |it| &it.seeds);
+        let failure = match self.search(saved, seeds.into_iter()) {
+            Ok(summary) => return summary,
+            Err(failure) => failure,
+        };
+        let run = regressions.as_ref().zip(failure.failed_run());
+        let note = run.map(|(file, run)| file.save(run)).unwrap_or_default();
+        panic!("{failure}{note}")
     }
 
-    /// Like [`check`](Self::check), but returns the failure.
+    /// Like [`check`](Self::check), but returns the failure, and neither runs nor saves earlier ones.
     ///
     /// # Errors
     /// Returns the first seed that fails or does not repeat.
     ///
     /// # Panics
     /// Panics if there is no driver or no seed, if `EVENKEEL_REPLAY` is malformed, or if a
-    /// [`Fault::DriverPause`] is scripted together with turmoil.
+    /// [`Fault::DriverPause`] is chosen together with turmoil.
     #[track_caller]
     pub fn try_check(
         &self,
         seeds: impl IntoIterator<Item = u64, IntoIter: Send>,
     ) -> Result<Summary, Failure> {
-        assert!(self.driver.is_some(), "call `Simulation::driver` first");
-        let is_supported = |(_, fault): &(Time, Scripted)| match fault {
-            Scripted::Kind(kind) => self.supports(*kind),
-            Scripted::Custom(..) => true,
-        };
-        assert!(
-            self.scripted.iter().all(is_supported),
-            "turmoil does not support `Fault::DriverPause`"
-        );
-        search(self, seeds.into_iter())
+        self.search(&[], seeds.into_iter())
     }
 
     /// Accepts seeds that do not repeat. A failure is still reported, but may not shrink or replay.
@@ -271,13 +308,35 @@ impl Simulation {
 }
 
 impl Simulation {
+    #[track_caller]
+    fn search(
+        &self,
+        saved: &[Token],
+        seeds: impl Iterator<Item = u64> + Send,
+    ) -> Result<Summary, Failure> {
+        assert!(self.driver.is_some(), "call `Simulation::driver` first");
+        let is_supported = |(_, fault): &(Time, Scripted)| match fault {
+            Scripted::Kind(kind) => self.supports(*kind),
+            Scripted::Custom(..) => true,
+        };
+        // Among other kinds, as in `Fault::ALL`, an unsupported one is left out.
+        let chosen = self.faults.as_deref().unwrap_or_default();
+        let has_no_effect = !chosen.is_empty() && !chosen.iter().any(|it| self.supports(*it));
+        assert!(
+            self.scripted.iter().all(is_supported) && !has_no_effect,
+            "turmoil does not support `Fault::DriverPause`"
+        );
+        search(self, saved, seeds)
+    }
+
     pub(crate) fn random_faults(&self) -> Vec<Fault> {
         let default: &[Fault] = match self.scripted.is_empty() {
             true => Fault::ALL,
             false => &[],
         };
         let kinds = self.faults.as_deref().unwrap_or(default).iter().copied();
-        kinds.filter(|kind| self.supports(*kind)).collect()
+        let is_drawn = |kind: &Fault| self.supports(*kind) && !self.excluded.contains(kind);
+        kinds.filter(is_drawn).collect()
     }
 
     fn supports(&self, fault: Fault) -> bool {

@@ -1,8 +1,9 @@
 //! The state of one run outside its processes: the cluster, the active faults and the checks.
 
 use crate::{
-    Fault, Simulation,
-    checks::Checks,
+    Fault, Pod, Simulation,
+    checks::{Checks, fleet_of},
+    expect::Observed,
     failure::Problem,
     hosts::Clock,
     inject::ActiveFaults,
@@ -24,6 +25,7 @@ use tokio::sync::Notify;
 type Timer = Box<dyn FnOnce(&mut State) + Send>;
 
 pub(crate) struct State {
+    /// The fleet whose cluster the driver is given.
     pub fleet: Name,
     pub world: World,
     /// The manifest of each pod by its UID, because the cluster does not store the environment.
@@ -35,7 +37,9 @@ pub(crate) struct State {
     /// Set when a worker may have to start or stop.
     pub pods_changed: bool,
     pub faults: ActiveFaults,
-    pub checks: Checks,
+    pub checks: BTreeMap<Name, Checks>,
+    /// The checks of a fleet that has not been used yet.
+    pub new_checks: Checks,
     /// Wakes the watches when they may have new events.
     pub watches: Arc<Notify>,
     pub clock: Option<Clock>,
@@ -60,6 +64,8 @@ pub(crate) struct Log {
     pub faults: Vec<(Option<Fault>, Entry)>,
     /// The first problem, which ends the run.
     pub problem: Option<Problem>,
+    /// What the processes have told the test.
+    pub observed: Observed,
     /// The flight record of each controller, if they are recorded.
     pub flights: Option<Vec<Arc<Mutex<Vec<u8>>>>>,
     /// Whether the entries are also printed.
@@ -73,6 +79,12 @@ impl Log {
             eprintln!("{entry}");
         }
         self.entries.push(entry);
+    }
+
+    /// Fails the run, unless it has already failed. Problems with the same `key` count as the same.
+    pub fn fail(&mut self, at: Time, key: impl Into<String>, message: String) {
+        let key = key.into();
+        self.problem.get_or_insert(Problem { at, key, message });
     }
 }
 
@@ -91,7 +103,8 @@ impl State {
             commands: vec![DriverCommand::Start],
             pods_changed: false,
             faults: ActiveFaults::default(),
-            checks: Checks::new(simulation),
+            checks: [(simulation.fleet.clone(), Checks::new(simulation))].into(),
+            new_checks: Checks::new(simulation),
             watches: Arc::default(),
             clock,
             log,
@@ -136,7 +149,8 @@ impl State {
             self.seen_revision = self.world.revision();
             for (pod, is_gone) in changes {
                 self.pods_changed = true;
-                self.check_pod(&pod, is_gone);
+                let fleet = fleet_of(&pod).map_or_else(|| self.fleet.clone(), Name::from);
+                self.of(&fleet).check_pod(&pod, is_gone);
                 if is_gone {
                     self.manifests.remove(&pod.metadata.uid);
                 }
@@ -152,10 +166,20 @@ impl State {
         self.log.push(self.now(), Event::Text(text));
     }
 
-    /// Fails the run, unless it has already failed. Problems with the same `key` count as the same.
+    /// Returns a worker's name in messages.
+    pub fn name_of(&self, worker: &Pod) -> String {
+        match worker.fleet() == &*self.fleet {
+            true => format!("worker {}", worker.id()),
+            false => format!("worker {} of fleet {}", worker.id(), worker.fleet()),
+        }
+    }
+
+    pub fn record_worker(&mut self, worker: &Pod, event: &str) {
+        self.record(format!("{} {event}", self.name_of(worker)));
+    }
+
     pub fn fail(&mut self, key: impl Into<String>, message: String) {
-        let (at, key) = (self.now(), key.into());
-        self.log.problem.get_or_insert(Problem { at, key, message });
+        self.log.fail(self.now(), key, message);
     }
 }
 

@@ -3,6 +3,8 @@
 mod determinism;
 #[path = "../examples/jobs/engine.rs"]
 mod engine;
+mod expectations;
+mod fleets;
 mod handover;
 mod kit;
 mod late_create;
@@ -11,5 +13,6 @@ mod processes;
 mod readme;
 mod reports;
 mod runtime;
+mod scripts;
 mod workers;
 mod wrapper;

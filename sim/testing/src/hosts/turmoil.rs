@@ -5,6 +5,9 @@ use evenkeel::{Span, Time};
 use std::{cell::Cell, collections::BTreeMap, future::pending, rc::Rc};
 use turmoil::{Builder, Sim};
 
+/// The length of an accept queue, as on Linux. turmoil panics if one overflows.
+const TCP_CAPACITY: usize = 4096;
+
 /// Changes turmoil's settings.
 pub(crate) type Configure = dyn Fn(&mut Builder) + Send + Sync;
 
@@ -19,6 +22,7 @@ impl Turmoil {
         let mut builder = Builder::new();
         builder.rng_seed(seed).tick_duration(tick.into());
         builder.epoch(evenkeel::fake::World::wall(Time(0)).into());
+        builder.tcp_capacity(TCP_CAPACITY);
         configure(&mut builder);
         Self {
             sim: builder.build(),
