@@ -103,43 +103,34 @@ spec:
   policyName: operator-account.evenkeel.dev
   validationActions: [Deny]
 ---
-# The role `edit` may also impersonate service accounts, which admission control cannot prevent. This policy makes that useless, by
-# limiting the operator to its readiness gate. In particular, the operator cannot change a pod's address.
+# The role `edit` may also impersonate service accounts, but cannot add the details that the API server takes from a token. This
+# policy requires them for the statuses, which are all that the operator may write and that role may not.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: operator-pod-status.evenkeel.dev
+  name: operator-token.evenkeel.dev
   annotations: {helm.sh/resource-policy: keep}
 spec:
   failurePolicy: Fail
   matchConstraints:
     resourceRules:
-    - apiGroups: [""]
-      apiVersions: [v1]
+    - apiGroups: ["", evenkeel.dev]
+      apiVersions: ["*"]
       operations: [UPDATE]
-      resources: [pods/status]
+      resources: [pods/status, fleets/status]
   matchConditions:
   - name: operator
     expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:evenkeel-operator$')
-  variables:
-  - {name: after, expression: dyn(object.status)}
-  - {name: before, expression: dyn(oldObject.status)}
   validations:
-  - expression: >-
-      object.spec.?readinessGates.orValue([]).exists(it, it.conditionType == 'evenkeel.dev/takes-tasks') &&
-      variables.after.all(key, key == 'conditions' || (key in variables.before && variables.after[key] == variables.before[key])) &&
-      variables.before.all(key, key in variables.after) &&
-      variables.after.?conditions.orValue([]).all(it, it.type == 'evenkeel.dev/takes-tasks' ||
-        (it.type == 'Ready' && it.status == 'False') || it in variables.before.?conditions.orValue([])) &&
-      variables.before.?conditions.orValue([]).all(old, variables.after.conditions.exists(it, it.type == old.type))
+  - expression: has(request.userInfo.extra) && size(request.userInfo.extra) > 0
     reason: Forbidden
-    message: the operator may only set the readiness gate evenkeel.dev/takes-tasks
+    message: writing a status as evenkeel-operator requires that account's own token
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: operator-pod-status.evenkeel.dev
+  name: operator-token.evenkeel.dev
   annotations: {helm.sh/resource-policy: keep}
 spec:
-  policyName: operator-pod-status.evenkeel.dev
+  policyName: operator-token.evenkeel.dev
   validationActions: [Deny]

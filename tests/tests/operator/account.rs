@@ -116,30 +116,30 @@ async fn role_edit_gains_nothing_from_the_operators_account() {
         "system:serviceaccount:kube-system:replicaset-controller",
         &users_of(ACCOUNT)[0],
     ));
-    limit_the_account_to_its_gate(&cluster).await;
+    refuse_impersonation(&cluster).await;
 }
 
-async fn limit_the_account_to_its_gate(cluster: &Cluster) {
-    let patch = |pod: &str, status: Value| {
-        let patch = json!({"status": status});
-        format!("kubectl -n shop --as={OPERATOR} patch pod {pod} --subresource=status -p '{patch}'")
-    };
-    let condition = |kind, status| json!({"conditions": [{"type": kind, "status": status}]});
-    let address = patch("worker", json!({"podIP": "10.0.0.1"}));
-    let refusal = "may only set the readiness gate";
-    cluster
-        .until_ok(&format!(
-            "{address} --dry-run=server 2>&1 | grep '{refusal}'"
-        ))
-        .await;
-    for (kind, status) in [(GATE, "True"), (GATE, "False"), ("Ready", "False")] {
-        cluster.sh(&patch("worker", condition(kind, status)));
-    }
-    for (pod, status) in [
-        ("worker", condition("Ready", "True")),
-        ("worker", json!({"phase": "Succeeded"})),
-        (OPERATOR_POD, condition("Ready", "False")),
-    ] {
-        assert_has(&cluster.refused(&patch(pod, status)), refusal);
+async fn refuse_impersonation(cluster: &Cluster) {
+    cluster.sh(&format!(
+        "echo '{}' | kubectl -n shop create -f -
+        kubectl -n shop create role statuses --verb=get,patch --resource=fleets.evenkeel.dev,fleets.evenkeel.dev/status
+        kubectl -n shop create rolebinding statuses --role=statuses --user={OPERATOR}",
+        fleet("worker", 0)
+    ));
+    let gate = json!({"conditions": [{"type": GATE, "status": "True"}]});
+    for (kind, status) in [("pod", gate), ("fleet", json!({"replicas": 7}))] {
+        let patch = |user: &str| {
+            let patch = json!({"status": status});
+            format!(
+                "kubectl -n shop {user} patch {kind} worker --subresource=status --type=merge \
+                 --dry-run=server -p '{patch}'"
+            )
+        };
+        let impersonated = patch(&format!("--as={OPERATOR}"));
+        let is_refused = format!("{impersonated} 2>&1 | grep 'own token'");
+        cluster.until_ok(&is_refused).await;
+        cluster.sh(&patch(&format!(
+            "--token=$(kubectl -n shop create token {ACCOUNT})"
+        )));
     }
 }
