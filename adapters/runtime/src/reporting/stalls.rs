@@ -46,8 +46,8 @@ impl Stalls {
             }
             for (reason, unfilled) in &status.reasons {
                 let is_unexplained = |unmet: &Unmet| {
-                    // A suspended group is not meant to have executors.
-                    !matches!(unmet, Unmet::Suspended | Unmet::Excess)
+                    // A suspended group is not meant to have executors, and a halt has its own notice.
+                    !matches!(unmet, Unmet::Suspended | Unmet::Excess | Unmet::Halted)
                         && !explained
                             .get(group)
                             .is_some_and(|it| it.contains_key(unmet))
