@@ -8,6 +8,7 @@ use evenkeel::{
         config::TerminationConfig,
         observed::{Input, PodView, WatchEvent},
         output::Notice,
+        plan::Class,
         reconcile,
     },
     defaults,
@@ -129,6 +130,16 @@ fn check_idempotent(controller: &Controller, last_input: &Input) -> Result {
             outcome: Ok(listing),
             ..
         } if snapshot.listed_to() == Some(listing.revision) => {
+            // A distorted list may name an id that was issued only in response to it. The second
+            // list is then the first to show that executor.
+            let ids = listing
+                .pods
+                .iter()
+                .filter_map(|pod| pod.labels.executor.as_deref());
+            let mut executors = ids.filter_map(|id| snapshot.executor(id.parse().ok()?));
+            if executors.any(|it| it.class() == Some(Class::Requested)) {
+                return Ok(());
+            }
             let replayed = snapshot_after(controller, snapshot.now(), last_input);
             let mut plan = reconcile(&replayed, controller.desired(), controller.config());
             // Findings that are not about a specific object are cleared by any list, so ignore
