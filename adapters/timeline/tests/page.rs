@@ -167,7 +167,8 @@ impl Recording {
     }
 
     fn page(&self, name: &str) -> Page {
-        let (page, truncated) = page::of_flight(name, self.record().as_bytes()).expect("a record");
+        let (page, truncated) =
+            page::with_messages(name, self.record().as_bytes()).expect("a record");
         assert!(!truncated);
         page
     }

@@ -56,6 +56,8 @@ pub async fn without_leases_and_events(env: &mut TestEnv) {
     let rules = json!([{"apiGroups": [""],
         "resources": ["pods", "configmaps", "services", "persistentvolumeclaims"],
         "verbs": ["get", "list", "watch", "create", "update", "patch", "delete"]}]);
+    // Other cases use the same account, with other permissions.
+    let earlier = env.plane.audit().len();
     let kubeconfig = env.user(USER, rules).await;
     create_volumes(env).await;
     let fleet = env.fleet("least-rights").await;
@@ -125,6 +127,6 @@ pub async fn without_leases_and_events(env: &mut TestEnv) {
     })
     .await;
     let audit = env.plane.audit();
-    let mut requests = audit.iter().filter(|event| event.user() == USER);
+    let mut requests = audit[earlier..].iter().filter(|event| event.user() == USER);
     assert!(requests.all(|event| event.resource() != "leases"));
 }
