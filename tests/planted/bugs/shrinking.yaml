@@ -210,7 +210,7 @@ lost-node-is-unhealthy:
 busy-drain-times-out:
   rule: SHRINK-2
   what: the default timeout of a drain also ends a busy executor
-  found-by: [scenarios]
+  found-by: [scenarios, S23]
   edits:
     - file: core/src/rules/shrink/tasks.rs
       text: (Span::AUTO, _) if self.may_have_task(config) => Time::NEVER,
@@ -219,7 +219,7 @@ busy-drain-times-out:
 late-task-is-ignored:
   rule: SHRINK-2
   what: a task that begins after the drain notice does not protect its executor
-  found-by: [scenarios]
+  found-by: [scenarios, S23]
   edits:
     - file: core/src/rules/shrink/tasks.rs
       text: executor.is_busy = is_busy;
