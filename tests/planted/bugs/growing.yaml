@@ -222,7 +222,7 @@ unseen-is-gone:
 registered-is-there:
   rule: GROW-5
   what: a registered executor that was never seen is assumed to exist even if listings lack it
-  found-by: [L2]
+  found-by: [L1]
   faults: [2]
   edits:
     - file: core/src/rules/see/list.rs

@@ -4,28 +4,11 @@ seed: 14451477576605288095
 lasts: 600000
 lease: true
 owner: false
-config: {"failing":{"backoff_after":1,"backoff_first":5000,"backoff_max":60000,"max_failures":3,"quota_retry":2000,"rejection_retries":null,"short_life":null},"groups":{"b":{"before_loss":true,"claims":{"bytes":1073741824,"class":null,"reuse":true,"wait":false},"max_pending":6,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":1,"every":null,"max_unavailable":2,"min_tasks":0,"on_change":true,"policy":{"outlier":"gc"},"progress_timeout":60000,"wait_for_ready":true},"shrink":{"idle":{"timeout":5000}}}},"growing":{"avoid_nodes":{"most":1},"image_pull_timeout":null,"max_in_flight":1,"ramp":{"fixed":{"every":1000,"size":3}},"register_timeout":60000,"start_timeout":60000},"jitter":false,"other_groups":{"before_loss":false,"more_memory_timeout":60000,"roll":{"policy":{"highest":"gc"}}},"seed":3463754105,"seeing":{"relist_every":60000,"watch_silence":75000}}
-cluster: {"grace":0,"latency":400,"nodes":1,"pods-per-node":110,"schedule":1,"start":2000,"stop":10000}
-groups: {"a":{"sidecar":false,"target":1},"b":{"sidecar":false,"target":6}}
-engine: {"drains-after":2000,"idle":true,"registers-after":1000,"releases-excess":false}
+config: {"jitter":false,"seed":1}
+cluster: {"grace":30,"latency":5,"nodes":1,"pods-per-node":110,"schedule":16,"start":2000,"stop":1000}
+groups: {"a":{"sidecar":false,"target":0}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
 happenings:
-  - {"at":9337,"crash":{"back":20000,"elsewhere":false}}
-  - {"at":46616,"lease-taken":0}
-  - {"at":47503,"engine":{"late":{"by":255954,"lasts":170682}}}
-  - {"at":89366,"watch-coalesce":120000}
-  - {"at":89366,"watch-slow":{"by":3458,"lasts":120000}}
-  - {"at":91810,"pod":{"fate":"stranger-forces","pod":192}}
-  - {"at":106069,"pod":{"fate":{"loses-label":null},"pod":46}}
-  - {"at":108258,"stranger":{"executor":{"ahead":-1,"group":"b","sequence":1000623}}}
-  - {"at":108638,"pod":{"fate":{"loses-label":null},"pod":15}}
-  - {"at":111089,"pod":{"fate":{"loses-label":9565},"pod":189}}
-  - {"at":192674,"pause":293239}
-  - {"at":198465,"watch-slow":{"by":14354,"lasts":120000}}
-  - {"at":215674,"pod":{"fate":"stranger-forces","pod":217}}
-  - {"at":218086,"list-partial":30}
-  - {"at":223875,"pod":{"fate":"stranger-forces","pod":214}}
-  - {"at":230315,"break":"a"}
-  - {"at":264807,"late-engine":{"by":12095,"lasts":107917}}
-  - {"at":264808,"crash":{"back":0,"elsewhere":false}}
-  - {"at":282183,"watch-stall":null}
-  - {"at":336425,"wish":{"target":{"group":"b","target":1}}}
+  - {"at":5000,"watch-stall":null}
+  - {"at":6000,"wish":{"target":{"group":"a","target":1}}}
+  - {"at":20000,"pod":{"fate":"stranger-forces","pod":0}}
