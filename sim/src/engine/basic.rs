@@ -62,6 +62,8 @@ pub struct BasicEngine {
     duplicate_until: Time,
     skip_registration_until: Time,
     ignore_drains_until: Time,
+    /// The executors whose drain notices a fault has made the engine ignore.
+    ignored_drains: BTreeSet<ExecutorId>,
     healed: bool,
 }
 
@@ -98,6 +100,7 @@ impl BasicEngine {
             duplicate_until: Time(0),
             skip_registration_until: Time(0),
             ignore_drains_until: Time(0),
+            ignored_drains: BTreeSet::new(),
             healed: false,
         }
     }
@@ -225,6 +228,7 @@ impl Engine for BasicEngine {
                 }
                 ctx.wake(delay, encode_token(DRAINED, *executor));
             }
+            Notice::Drain { executor, .. } => _ = self.ignored_drains.insert(*executor),
             Notice::Refuse { executor } => {
                 self.executors.insert(*executor, ExecutorState::Refused);
             }
@@ -283,6 +287,12 @@ impl Engine for BasicEngine {
         self.duplicate_until = Time(0);
         self.skip_registration_until = Time(0);
         self.ignore_drains_until = Time(0);
+        // By default, such a drain rightly waits for as long as its executor was last reported busy.
+        if self.config.shrinking.drain_timeout == Span::AUTO {
+            for executor in std::mem::take(&mut self.ignored_drains) {
+                ctx.report(Span(1), EngineReport::Idle { executor, keep: 0 });
+            }
+        }
         let unresponsive = self
             .executors
             .iter_mut()

@@ -495,9 +495,11 @@ impl ControllerModel {
         if !known.is_some_and(|record| record.started) {
             return;
         }
+        let is_suspended = self.suspended;
         let record = self.record_mut(work.executor);
         if work.state == WorkState::Drained {
             (record.drained, record.released) = (true, true);
+            record.drained_while_unwanted |= is_suspended;
         } else if !record.marked_for_deletion || record.conditional_delete {
             record.registered = true;
         }
