@@ -189,6 +189,11 @@ mod tests {
         );
         assert!(first.reacquire().expect("locking works") && first.is_intact());
         first.release();
-        assert!(second.try_acquire().expect("locking works"));
+        // A child that another test has just forked shares the socket until it executes.
+        let is_acquired = (0..500).any(|_| {
+            std::thread::sleep(std::time::Duration::from_millis(10));
+            second.try_acquire().expect("locking works")
+        });
+        assert!(is_acquired);
     }
 }
