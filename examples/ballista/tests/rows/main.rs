@@ -16,7 +16,7 @@ use std::{
 };
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_ballista-evenkeel");
-/// The default number of runs. `BALLISTA_RUNS` overrides it.
+/// The default minimum of runs, and of kills in all runs together. `BALLISTA_RUNS` overrides it.
 const RUNS: u64 = 10;
 /// TPC-H query 13, the distribution of customers by order count. It is fast but has several stages.
 const QUERY: &str = "
@@ -90,7 +90,8 @@ fn check_results_under_kills<S: Scheduler>(expected: &str, start: fn() -> S) {
         runs.parse().expect("BALLISTA_RUNS should be a number")
     });
     let mut killed = 0;
-    for run in 1..=runs {
+    // On a fast machine, a query often ends before its first kill, so the test may need more runs.
+    for run in 1..=3 * runs {
         let scheduler = start();
         assert_eq!(scheduler.executors(), Vec::<String>::new());
         let started_at = Instant::now();
@@ -139,9 +140,9 @@ fn check_results_under_kills<S: Scheduler>(expected: &str, start: fn() -> S) {
             "run {run}: {kills} killed, rows after {took:.1?}, scaled to zero after {scaled_down:.1?}"
         );
         killed += kills;
+        if run >= runs && killed >= runs {
+            return;
+        }
     }
-    assert!(
-        killed >= runs,
-        "only {killed} executors were killed in {runs} runs"
-    );
+    panic!("only {killed} executors were killed in {} runs", 3 * runs);
 }
