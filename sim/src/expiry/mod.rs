@@ -39,7 +39,7 @@ const SLACK: u64 = 90;
 /// The runtime's delay after a failure.
 const RETRY_DELAY: u64 = 5;
 
-/// What a driver wants for its executors.
+/// The lifetime that a driver requests for its executors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Goal {
     Expire,

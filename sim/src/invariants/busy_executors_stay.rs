@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 /// Checks invariant S23.
 #[derive(Clone, Debug, Default)]
 pub struct BusyExecutorsStay {
-    /// The executors that each process last heard of as busy.
+    /// The executors that were last reported busy to each process.
     busy: BTreeSet<(u32, ExecutorId)>,
     /// The executors that were killed, or whose end the cluster has announced.
     doomed: BTreeSet<ExecutorId>,

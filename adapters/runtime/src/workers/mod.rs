@@ -7,7 +7,7 @@ mod state;
 
 pub use error::{Attempt, TaskError, TaskErrorKind};
 
-use self::state::{Fate, Interruption, State, Ticket};
+use self::state::{Interruption, PendingCause, State, Ticket};
 use crate::{
     Running,
     autoscale::{Autoscaler, Load},
@@ -162,7 +162,7 @@ impl<C> Workers<C> {
         let state = &self.shared.state;
         let ticket = lock(state).next_ticket();
         let _cancel = CancelOnDrop { state, ticket };
-        let mut failures: Vec<(Attempt, Fate)> = Vec::new();
+        let mut failures: Vec<(Attempt, PendingCause)> = Vec::new();
         let kind = loop {
             lock(state).enqueue(ticket, self.group.clone());
             let (executor, mut connection) =
@@ -190,26 +190,26 @@ impl<C> Workers<C> {
                 Err(Interruption::Ended) => break TaskErrorKind::Ended,
             };
             let reason = error.as_ref().map(ToString::to_string).unwrap_or_default();
-            let fate = lock(state).fail(ticket, &reason);
+            let pending = lock(state).fail(ticket, &reason);
             drop(connection);
             let attempt = Attempt {
                 executor,
                 error,
                 cause,
             };
-            failures.push((attempt, fate.clone()));
+            failures.push((attempt, pending.clone()));
             // Executors often fail together. Without this wait, one task could spend all its attempts
             // on dead connections before the cluster reports any loss.
             let is_last = failures.len() >= self.max_attempts;
             if is_last || failures.len() > 1 {
-                wait_for(&fate).await;
+                wait_for(&pending).await;
             }
             if is_last {
                 break TaskErrorKind::AttemptsExhausted;
             }
         };
-        let attempts = failures.into_iter().map(|(attempt, fate)| Attempt {
-            cause: attempt.cause.or_else(|| fate.get().cloned().flatten()),
+        let attempts = failures.into_iter().map(|(attempt, pending)| Attempt {
+            cause: attempt.cause.or_else(|| pending.get().cloned().flatten()),
             ..attempt
         });
         let attempts = attempts.collect();
@@ -232,9 +232,9 @@ impl<C> Workers<C> {
     }
 }
 
-async fn wait_for(fate: &Fate) {
+async fn wait_for(pending: &PendingCause) {
     let deadline = Instant::now() + CAUSE_TIMEOUT;
-    while fate.get().is_none() && Instant::now() < deadline {
+    while pending.get().is_none() && Instant::now() < deadline {
         sleep(CAUSE_POLL_INTERVAL).await;
     }
 }

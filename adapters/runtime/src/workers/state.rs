@@ -25,9 +25,9 @@ type Map<K, V> = HashMap<K, V, BuildHasherDefault<DefaultHasher>>;
 /// Identifies a task, and is its position in the queue for every attempt.
 pub(super) type Ticket = u64;
 
-/// What became of an executor after its connection failed: the cause of its loss, or `None` if no
-/// cause will follow.
-pub(super) type Fate = Arc<OnceLock<Option<Cause>>>;
+/// The cause of an executor's loss, which becomes known after its connection has failed. It is set
+/// to `None` if no cause will follow.
+pub(super) type PendingCause = Arc<OnceLock<Option<Cause>>>;
 
 /// Why a running task must stop.
 #[derive(Clone)]
@@ -84,7 +84,7 @@ struct Executor<C> {
     shared: Option<SharedClient<C>>,
     /// The error of a failed connection, unless the executor has connected since. Its other
     /// connections are probably dead too, so it gets no tasks.
-    failure: Option<(Name, Fate)>,
+    failure: Option<(Name, PendingCause)>,
     /// The number of such failures since the last completed task.
     consecutive_failures: u8,
     is_leaving: bool,
@@ -120,8 +120,8 @@ impl<C> Executor<C> {
     }
 
     fn resolve_failure(&mut self, cause: Option<Cause>) {
-        if let Some((_, fate)) = self.failure.take() {
-            let _ = fate.set(cause);
+        if let Some((_, pending)) = self.failure.take() {
+            let _ = pending.set(cause);
         }
     }
 
@@ -265,7 +265,7 @@ impl<C> State<C> {
     }
 
     /// Ends an attempt that has failed or was interrupted.
-    pub fn fail(&mut self, ticket: Ticket, reason: &str) -> Fate {
+    pub fn fail(&mut self, ticket: Ticket, reason: &str) -> PendingCause {
         let slot = match self.tasks.remove(&ticket).map(|task| task.phase) {
             Some(Phase::Running(slot)) => slot,
             Some(Phase::Interrupted(Interruption::Lost(cause))) => {
@@ -278,10 +278,10 @@ impl<C> State<C> {
         if executor.failure.is_none() {
             executor.consecutive_failures = executor.consecutive_failures.saturating_add(1);
         }
-        let new = || (reason.into(), Fate::default());
-        let fate = executor.failure.get_or_insert_with(new).1.clone();
+        let new = || (reason.into(), PendingCause::default());
+        let pending = executor.failure.get_or_insert_with(new).1.clone();
         self.refresh(slot.executor);
-        fate
+        pending
     }
 
     /// Removes a task whose future has ended or was dropped.

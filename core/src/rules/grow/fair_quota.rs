@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 /// them go ahead.
 const TURN: Span = Span::seconds(2);
 
-/// What decides a group's turn.
+/// The values that decide a group's turn.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct QuotaTurn {

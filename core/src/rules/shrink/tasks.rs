@@ -14,7 +14,7 @@ const CONFIRMATION_TIMEOUT: Span = Span::seconds(300);
 /// How long a shutdown waits by default for the registration of an executor that has just started.
 const REGISTRATION_TIMEOUT: Span = Span::seconds(5);
 
-/// What the fleet's reports have shown about its tasks, from least to most.
+/// The evidence of tasks in the fleet's reports, from weakest to strongest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum TaskReports {
