@@ -22,5 +22,5 @@
 pub use evenkeel_port::{
     AvoidedNodes, Binding, Cluster, ClusterInfo, Inspect, JobErrors, Lease, LeaseError,
     LeaseRequest, LeaseSpec, Lifetime, LifetimeError, ListParams, LogError, LogParams, LogText,
-    Observer, Ownership, Request, Simulated, Step, Unsupported, Wrapper, async_trait,
+    Observer, Ownership, PodFilter, Request, Simulated, Step, Unsupported, Wrapper, async_trait,
 };

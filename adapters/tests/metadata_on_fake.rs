@@ -12,7 +12,7 @@ use evenkeel::{
         plan::{Problem, Reason},
     },
     fake::FakeCluster,
-    port::{Cluster, Ownership, Wrapper, async_trait},
+    port::{Cluster, Ownership, PodFilter, Wrapper, async_trait},
 };
 use std::{
     sync::{Arc, Mutex},
@@ -85,8 +85,8 @@ impl Ownership for WithOwner {
         self.fake.take_ownerless()
     }
 
-    async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
-        self.fake.own(owner).await
+    async fn own(&self, owner: &OwnerReference, pods: &PodFilter) -> Result<(), Failure> {
+        self.fake.own(owner, pods).await
     }
 
     async fn owner_now(&self, _: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {
@@ -125,6 +125,29 @@ impl WithOwner {
         self.fake.world(|world| world.delete_owner(uid));
         sleep(Duration::from_secs(120)).await;
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn malformed_pods_get_no_owner() {
+    let (cluster, _fleet) = WithOwner::start().await;
+    let malformed = [
+        ("copy", "1-1", "a"),
+        ("demo-exec-first", "first", "a"),
+        ("demo-exec-1-9", "1-9", ""),
+    ];
+    for (name, executor, group) in malformed {
+        let labels = [
+            ("evenkeel.dev/fleet", "demo"),
+            ("evenkeel.dev/executor", executor),
+            ("evenkeel.dev/group", group),
+        ];
+        let created = (cluster.fake).world(|world| world.create_labelled(name, &labels));
+        created.expect("a pod");
+    }
+    cluster.fake.world(|world| world.drop_owners());
+    sleep(Duration::from_secs(60)).await;
+    cluster.delete_owner("first").await;
+    assert_eq!(objects(&cluster.fake), (malformed.len(), 0));
 }
 
 #[tokio::test(start_paused = true)]

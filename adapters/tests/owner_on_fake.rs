@@ -6,7 +6,7 @@ use evenkeel::{
     api::pod::OwnerReference,
     core::{input::Failure, plan::Unmet},
     fake::FakeCluster,
-    port::{Cluster, Ownership, Wrapper, async_trait},
+    port::{Cluster, Ownership, PodFilter, Wrapper, async_trait},
 };
 use std::{
     sync::{Arc, Mutex},
@@ -37,7 +37,7 @@ impl Ownership for Owned {
         false
     }
 
-    async fn own(&self, _: &OwnerReference) -> Result<(), Failure> {
+    async fn own(&self, _: &OwnerReference, _: &PodFilter) -> Result<(), Failure> {
         Ok(())
     }
 

@@ -14,7 +14,7 @@ mod wrapper;
 pub use async_trait::async_trait;
 pub use cluster::{Cluster, ClusterInfo};
 pub use inspect::{Inspect, JobErrors, LogError, LogParams, LogText};
-pub use ownership::{Binding, Lifetime, LifetimeError, Ownership};
+pub use ownership::{Binding, Lifetime, LifetimeError, Ownership, PodFilter};
 pub use request::{AvoidedNodes, Request};
 pub use simulated::{Observer, Simulated, Step};
 pub use wrapper::Wrapper;

@@ -2,9 +2,12 @@
 
 use async_trait::async_trait;
 pub use evenkeel_api::expiry::LifetimeError;
-use evenkeel_api::pod::OwnerReference;
+use evenkeel_api::pod::{Metadata, OwnerReference};
 use evenkeel_core::input::Failure;
 use std::time::Duration;
+
+/// Selects pods by their metadata.
+pub type PodFilter = dyn Fn(&Metadata) -> bool + Send + Sync;
 
 /// How long a fleet's executors may live (LIVE-3).
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,9 +60,12 @@ pub trait Ownership: Send + Sync {
     /// [must not be their controller](OwnerReference::may_be_controller), also corrects the pods
     /// that name it as such, as pods created by Evenkeel's first version do.
     ///
+    /// Only the pods that `pods` selects may change. The others merely have the fleet's label, and
+    /// an owner would take them along when it is deleted.
+    ///
     /// # Errors
     /// Some pods may not have been updated yet.
-    async fn own(&self, owner: &OwnerReference) -> Result<(), Failure>;
+    async fn own(&self, owner: &OwnerReference, pods: &PodFilter) -> Result<(), Failure>;
 
     /// Reads the owner again, because it may have been recreated with a different UID. Returns
     /// `None` if it no longer exists. Called when pods are deleted by something other than the

@@ -9,7 +9,7 @@ use super::{
     },
     handle::{Events, Handle, Running},
     lease::{LeaseKeeper, identity::Identity, numbers::Numbers},
-    pod_names::NumberedPods,
+    pod_names::{NumberedPods, executor_pods},
     published::Publisher,
     record::{
         flight::{Recorder, Sink},
@@ -486,10 +486,10 @@ impl FleetBuilder {
         } else {
             (Lease::Off, Numbers::without_lease())
         };
-        let cluster: Arc<dyn Cluster> = match self.pod_name_prefix {
-            Some(prefix) => Arc::new(NumberedPods::new(cluster, prefix, numbers.clone())),
-            None => cluster,
-        };
+        let numbered = (self.pod_name_prefix)
+            .map(|prefix| NumberedPods::new(cluster.clone(), prefix, numbers.clone()));
+        let executor_pods = executor_pods(fleet.clone(), numbered.as_ref());
+        let cluster = numbered.map_or(cluster, |it| Arc::new(it));
         self.desired.record_initial_groups();
         self.desired.origins.is_saving &= self.lease;
         for (group, spec) in &self.desired.groups {
@@ -554,6 +554,7 @@ impl FleetBuilder {
             api_ca: self.api_ca,
             numbers,
             owner_state: OwnerState::default(),
+            executor_pods,
             lifetime: Default::default(),
             write_permits,
             replacements: Replacements::default(),

@@ -7,14 +7,15 @@
 
 use super::lease::numbers::Numbers;
 use async_trait::async_trait;
-use evenkeel_api::waits::PendingReason;
+use evenkeel_api::{labels, waits::PendingReason};
 use evenkeel_core::{
     ExecutorId, Name, Revision, Uid,
     input::Failure,
     observed::{Error, Listing, Outcome, PodView, WatchEnd, WatchEvent},
 };
 use evenkeel_port::{
-    AvoidedNodes, Cluster, Inspect, ListParams, LogError, LogParams, LogText, Request, Wrapper,
+    AvoidedNodes, Cluster, Inspect, ListParams, LogError, LogParams, LogText, PodFilter, Request,
+    Wrapper,
     template::modify_manifest,
     util::{inspect, lock},
 };
@@ -79,17 +80,20 @@ impl PodNames {
         let Some(executor) = label.and_then(|id| id.parse::<ExecutorId>().ok()) else {
             return self.translate_name(&mut pod.name);
         };
-        let default = executor.pod_name(&self.fleet);
+        if self.is_pod_of(executor, &pod.name) {
+            let actual = std::mem::replace(&mut pod.name, executor.pod_name(&self.fleet));
+            lock(&self.observed).insert(executor, actual);
+        }
+    }
+
+    fn is_pod_of(&self, executor: ExecutorId, actual: &str) -> bool {
+        let is_default = || *executor.pod_name(&self.fleet) == *actual;
         let expected = self.numbered(executor);
-        let mut observed = lock(&self.observed);
-        let is_executors_pod = match (observed.get(&executor), &expected) {
-            (_, Some(expected)) if *expected == pod.name => true,
-            (Some(actual), _) => *actual == pod.name,
-            (None, Some(_)) => pod.name == default,
-            (None, None) => pod.name == default || self.number_in(&pod.name).is_some(),
-        };
-        if is_executors_pod {
-            observed.insert(executor, std::mem::replace(&mut pod.name, default));
+        match (lock(&self.observed).get(&executor), expected) {
+            (_, Some(expected)) if *expected == *actual => true,
+            (Some(observed), _) => **observed == *actual,
+            (None, Some(_)) => is_default(),
+            (None, None) => is_default() || self.number_in(actual).is_some(),
         }
     }
 
@@ -121,6 +125,20 @@ impl PodNames {
         }
         event
     }
+}
+
+/// Returns a filter for the fleet's pods that are not malformed (SEE-1).
+pub(super) fn executor_pods(fleet: Name, numbered: Option<&NumberedPods>) -> Arc<PodFilter> {
+    let names = numbered.map(|it| it.names.clone());
+    Arc::new(move |pod| {
+        let label = |key| pod.labels.get(key).filter(|value| !value.is_empty());
+        let executor = label(labels::GROUP).and(label(labels::EXECUTOR));
+        let executor = executor.and_then(|id| id.parse::<ExecutorId>().ok());
+        executor.is_some_and(|executor| match &names {
+            Some(names) => names.is_pod_of(executor, &pod.name),
+            None => *executor.pod_name(&fleet) == *pod.name,
+        })
+    })
 }
 
 /// Returns the name of the pod that a request is about, or `None` if it is about a claim.

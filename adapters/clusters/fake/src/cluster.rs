@@ -13,7 +13,7 @@ use evenkeel_core::{
 };
 use evenkeel_port::{
     AvoidedNodes, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, ListParams,
-    LogError, LogParams, LogText, Ownership, Request, util::lock,
+    LogError, LogParams, LogText, Ownership, PodFilter, Request, util::lock,
 };
 use evenkeel_store::Store;
 use futures_util::stream::{self, BoxStream, StreamExt as _};
@@ -262,8 +262,8 @@ impl Ownership for FakeCluster {
         self.shared.lock().world.take_dropped_owners()
     }
 
-    async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
-        self.world(|world| world.restore_owner(&self.fleet, owner));
+    async fn own(&self, owner: &OwnerReference, pods: &PodFilter) -> Result<(), Failure> {
+        self.world(|world| world.restore_selected_owners(&self.fleet, owner, pods));
         Ok(())
     }
 }

@@ -62,8 +62,8 @@ use evenkeel_core::{
 };
 use evenkeel_port::{
     AvoidedNodes, Binding, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest,
-    Lifetime, LifetimeError, ListParams, LogError, LogParams, LogText, Ownership, Request,
-    lease_file::LeaseFile, util::lock,
+    Lifetime, LifetimeError, ListParams, LogError, LogParams, LogText, Ownership, PodFilter,
+    Request, lease_file::LeaseFile, util::lock,
 };
 use futures::stream::BoxStream;
 use http::Method;
@@ -615,8 +615,8 @@ impl Ownership for KubeCluster {
         lock(&self.pod_cache).take_ownerless()
     }
 
-    async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
-        self.repair_owners(owner).await
+    async fn own(&self, owner: &OwnerReference, pods: &PodFilter) -> Result<(), Failure> {
+        self.repair_owners(owner, pods).await
     }
 
     async fn owner_now(&self, owner: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {

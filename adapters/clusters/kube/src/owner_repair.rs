@@ -9,10 +9,16 @@ use super::{
     KubeCluster, STRATEGIC_MERGE_PATCH,
     transport::{RequestError, encode},
 };
-use evenkeel_api::{labels, pod::OwnerReference, stored};
+use evenkeel_api::{
+    labels,
+    pod::{Metadata, OwnerReference},
+    stored,
+};
 use evenkeel_core::input::Failure;
+use evenkeel_port::PodFilter;
 use futures::{StreamExt, TryStreamExt, stream};
 use http::Method;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{sync::atomic::Ordering, time::Duration};
 use tokio::time::timeout;
@@ -59,9 +65,16 @@ fn move_patch(object: &Value, from: &OwnerReference, to: Option<&OwnerReference>
 }
 
 impl KubeCluster {
-    pub(super) async fn repair_owners(&self, owner: &OwnerReference) -> Result<(), Failure> {
+    pub(super) async fn repair_owners(
+        &self,
+        owner: &OwnerReference,
+        pods: &PodFilter,
+    ) -> Result<(), Failure> {
         let patch = |object: &Value| needs_owner(object, owner).then(|| owner_patch(object, owner));
-        self.patch_owners(&self.pods_path, &patch, true).await?;
+        let patch_pod = |pod: &Value| {
+            patch(pod).filter(|_| Metadata::deserialize(&pod["metadata"]).is_ok_and(|it| pods(&it)))
+        };
+        self.patch_owners(&self.pods_path, &patch_pod, true).await?;
         if self.lists_claims.load(Ordering::Relaxed) {
             self.patch_owners(&self.claims_path, &patch, true).await?;
         }

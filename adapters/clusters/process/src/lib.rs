@@ -41,7 +41,7 @@ use evenkeel_core::{
 };
 use evenkeel_port::{
     Binding, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, Lifetime,
-    LifetimeError, ListParams, LogError, LogParams, LogText, Ownership, Request,
+    LifetimeError, ListParams, LogError, LogParams, LogText, Ownership, PodFilter, Request,
     template::{FieldPath, PodTemplate, modify_manifest},
     util::{inspect, lock},
 };
@@ -293,7 +293,7 @@ impl Ownership for ProcessCluster {
         false
     }
 
-    async fn own(&self, _: &OwnerReference) -> Result<(), Failure> {
+    async fn own(&self, _: &OwnerReference, _: &PodFilter) -> Result<(), Failure> {
         Ok(())
     }
 }

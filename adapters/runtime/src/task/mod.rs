@@ -82,6 +82,8 @@ pub(super) struct Task {
     pub api_ca: Option<watch::Receiver<String>>,
     pub numbers: Numbers,
     pub owner_state: OwnerState,
+    /// Tells the executors' pods from malformed ones, which must not get an owner.
+    pub executor_pods: Arc<evenkeel_port::PodFilter>,
     pub lifetime: LifetimeState,
     pub replacements: node_avoidance::Replacements,
     /// Set when a group may have been removed and its state should be dropped.

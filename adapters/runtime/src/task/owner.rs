@@ -17,7 +17,7 @@ use evenkeel_core::{
     output::Action,
     plan::Problem,
 };
-use evenkeel_port::{Cluster, Ownership, util::lock};
+use evenkeel_port::{Cluster, Ownership, PodFilter, util::lock};
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -69,9 +69,13 @@ impl OwnerState {
     }
 }
 
-async fn own(cluster: &dyn Cluster, owner: &OwnerReference) -> Result<(), Failure> {
+async fn own(
+    cluster: &dyn Cluster,
+    owner: &OwnerReference,
+    pods: &PodFilter,
+) -> Result<(), Failure> {
     match cluster.ownership() {
-        Some(ownership) => ownership.own(owner).await,
+        Some(ownership) => ownership.own(owner, pods).await,
         None => Ok(()),
     }
 }
@@ -125,10 +129,10 @@ impl Task {
         self.owner_state.repair = Repair::Running;
         // The repair covers everything that has been seen so far.
         self.take_ownerless();
-        let cluster = self.cluster.clone();
+        let (cluster, pods) = (self.cluster.clone(), self.executor_pods.clone());
         let permit = self.write_permits.issue(self.controller.snapshot());
         self.tasks.spawn(async move {
-            TaskResult::OwnerRepaired(permit.run(own(&*cluster, &owner)).await)
+            TaskResult::OwnerRepaired(permit.run(own(&*cluster, &owner, &*pods)).await)
         });
     }
 
@@ -160,10 +164,10 @@ impl Task {
         if !std::mem::replace(&mut self.owner_state.all_owned, true) {
             // This call also covers the objects that have been seen without an owner.
             self.take_ownerless();
-            let cluster = self.cluster.clone();
+            let (cluster, pods) = (self.cluster.clone(), self.executor_pods.clone());
             let permit = self.write_permits.issue(self.controller.snapshot());
             self.tasks.spawn(async move {
-                let owned = permit.run(own(&*cluster, &owner)).await;
+                let owned = permit.run(own(&*cluster, &owner, &*pods)).await;
                 if let Some(Err(why)) = &owned {
                     tracing::warn!(target: "evenkeel::runtime::task::owner", ?why, "cannot set the owner reference on all executors");
                 }

@@ -18,15 +18,27 @@ impl World {
 
     /// Removes the owner references of all pods and claims, as a restore from a backup does.
     pub fn drop_owners(&mut self) {
-        let has_owner = |object: &Metadata| !object.owner_references.is_empty();
+        let has_owner = |_, object: &Metadata| !object.owner_references.is_empty();
         self.overrides.dropped_owners |= self.replace_owners(has_owner, &[]);
     }
 
     /// Adds `owner` to the fleet's pods and claims that have no owner, as the fleet's driver does.
     pub fn restore_owner(&mut self, fleet: &str, owner: &OwnerReference) {
-        let needs_owner = |object: &Metadata| {
+        self.restore_selected_owners(fleet, owner, &|_| true);
+    }
+
+    /// Like [`restore_owner`](Self::restore_owner), but changes only the selected `pods`.
+    pub(crate) fn restore_selected_owners(
+        &mut self,
+        fleet: &str,
+        owner: &OwnerReference,
+        pods: &dyn Fn(&Metadata) -> bool,
+    ) {
+        let needs_owner = |kind, object: &Metadata| {
             let label = object.labels.get(labels::FLEET);
-            is_ownerless(object) && label.is_some_and(|label| label == fleet)
+            is_ownerless(object)
+                && label.is_some_and(|label| label == fleet)
+                && (kind == Kind::Claims || pods(object))
         };
         self.replace_owners(needs_owner, std::slice::from_ref(owner));
     }
@@ -47,11 +59,11 @@ impl World {
     /// Sets the owners of the selected pods and claims, and returns whether there were any.
     fn replace_owners(
         &mut self,
-        is_selected: impl Fn(&Metadata) -> bool,
+        is_selected: impl Fn(Kind, &Metadata) -> bool,
         owners: &[OwnerReference],
     ) -> bool {
         let pods = self.store.pods.current().values();
-        let pods = pods.filter(|pod| is_selected(&pod.metadata));
+        let pods = pods.filter(|pod| is_selected(Kind::Pods, &pod.metadata));
         let names: Vec<String> = pods.map(|pod| pod.metadata.name.clone()).collect();
         for name in &names {
             let Ok(pod) = self.get_pod(name) else {
@@ -63,7 +75,7 @@ impl World {
         }
         let claims = self.store.claims.current().values();
         let claims: Vec<_> = claims
-            .filter(|claim| is_selected(&claim.metadata))
+            .filter(|claim| is_selected(Kind::Claims, &claim.metadata))
             .cloned()
             .collect();
         for claim in &claims {

@@ -11,7 +11,7 @@ use evenkeel_core::{
 };
 use evenkeel_port::{
     AvoidedNodes, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, ListParams,
-    LogError, LogParams, LogText, Ownership, Request, util::lock,
+    LogError, LogParams, LogText, Ownership, PodFilter, Request, util::lock,
 };
 use futures::{FutureExt as _, future::BoxFuture, stream::BoxStream};
 use serde_json::Value;
@@ -216,10 +216,10 @@ impl Ownership for SharedCluster {
         self.direct.take_ownerless()
     }
 
-    async fn own(&self, owner: &OwnerReference) -> Result<(), Failure> {
+    async fn own(&self, owner: &OwnerReference, pods: &PodFilter) -> Result<(), Failure> {
         let _permit = self.shared.lists.acquire().await;
         match self.may_write() {
-            true => self.direct.own(owner).await,
+            true => self.direct.own(owner, pods).await,
             false => Err(Failure::TimedOut),
         }
     }
