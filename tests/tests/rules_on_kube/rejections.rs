@@ -304,8 +304,9 @@ pub async fn malformed_pods(env: &mut TestEnv) {
     assert_eq!(engine.lost(), []);
     // Owners are repaired within 10 seconds of seeing a pod without one.
     tokio::time::sleep(std::time::Duration::from_secs(12)).await;
-    let pods = fleet.pods().await;
-    let owned = (pods.iter()).filter(|pod| !pod["metadata"]["ownerReferences"].is_null());
+    let pods = env.admin.get(&fleet.pods_path()).await.expect("a list");
+    let pods = pods["items"].as_array().expect("items").iter();
+    let owned = pods.filter(|pod| !pod["metadata"]["ownerReferences"].is_null());
     assert_eq!(owned.count(), 3, "malformed pods must not get an owner");
     engine.shutdown(Shutdown::Delete, TIMEOUT).await;
     assert_eq!(
