@@ -3,12 +3,12 @@
 use crate::{
     args::{ImportArgs, OutputArgs, SparkArgs},
     exit::{CliError, Exit},
-    print,
+    print, stdio,
 };
 use evenkeel_import::{Generated, ImportError};
 use std::{
     fs::{OpenOptions, Permissions},
-    io::{self, Read, Write},
+    io::{self, Write},
     os::unix::fs::{OpenOptionsExt, PermissionsExt},
     path::Path,
 };
@@ -57,14 +57,7 @@ impl From<ImportError> for CliError {
 
 /// Reads a file, or standard input for `-`. Returns its display name and its text.
 fn read(path: &Path) -> Result<(String, String), CliError> {
-    if path == Path::new("-") {
-        let name = "standard input";
-        let mut bytes = Vec::new();
-        let read = io::stdin().read_to_end(&mut bytes);
-        read.map_err(|error| format!("cannot read {name}: {error}"))?;
-        return Ok((name.to_owned(), evenkeel_file::decoded(&bytes, name)?));
-    }
-    Ok((path.display().to_string(), evenkeel_file::text(path)?))
+    Ok((stdio::input_name(path), stdio::read_text(path)?))
 }
 
 /// Writes the text to the output file, or to standard output if there is none or it is `-`.

@@ -3,7 +3,7 @@
 
 use crate::{
     args::{LogArgs, LogFormat},
-    print, show,
+    escape, print, show, streams,
 };
 use clap::ValueEnum;
 use std::{
@@ -14,8 +14,12 @@ use std::{
 };
 use tracing::Level;
 use tracing_subscriber::{
+    field::RecordFields,
     filter::{LevelFilter, Targets},
-    fmt::{self, writer::MakeWriterExt},
+    fmt::{
+        self, FormatFields,
+        format::{DefaultFields, Writer},
+    },
     prelude::*,
     registry,
 };
@@ -37,32 +41,67 @@ pub fn init(args: LogArgs, default: Option<&str>) -> LevelFilter {
     let filter = args.log.or_else(|| filter_from_env(&mut warnings));
     let filter = filter.or_else(|| default?.parse().ok());
     let run_level = filter.as_ref().map_or(LevelFilter::INFO, run_output_level);
-    // Suppress the log while it would overwrite the live view.
-    let stderr = io::stderr.with_filter(|_| !show::is_log_suppressed());
     if json {
         let layer = fmt::layer().json().flatten_event(true);
-        let layer = layer.with_span_list(false).with_writer(stderr);
+        let layer = layer.with_span_list(false).with_writer(|| LogWriter::Json);
         // The command's own warnings and errors are printed at every level.
         let filter = filter.unwrap_or_default();
         let filter = filter.with_target(print::TARGET, LevelFilter::TRACE);
         registry().with(layer.with_filter(filter)).init();
         print::use_json_log();
-        panic::set_hook(Box::new(|panic| {
-            let trace = Backtrace::capture();
-            match trace.status() {
-                BacktraceStatus::Captured => print::error(&format!("{panic}\n{trace}")),
-                _ => print::error(panic),
-            }
-        }));
     } else if let Some(filter) = filter {
         let ansi = env::var_os("NO_COLOR").is_none() && io::stderr().is_terminal();
-        let layer = fmt::layer().with_writer(stderr).with_ansi(ansi);
+        let layer = fmt::layer().with_writer(|| LogWriter::Text).with_ansi(ansi);
+        let layer = layer.fmt_fields(EscapedFields);
         registry().with(layer.with_filter(filter)).init();
     }
+    // The default hook writes to standard error directly, where it could block forever.
+    panic::set_hook(Box::new(|panic| {
+        let trace = Backtrace::capture();
+        match trace.status() {
+            BacktraceStatus::Captured => print::error(&format!("{panic}\n{trace}")),
+            _ => print::error(panic),
+        }
+    }));
     for warning in warnings {
         print::warning(&warning);
     }
     run_level
+}
+
+/// Writes log entries to standard error. The subscriber passes each entry in one call.
+enum LogWriter {
+    /// Text, whose colors must not be escaped. [`EscapedFields`] has escaped the rest.
+    Text,
+    Json,
+}
+
+impl io::Write for LogWriter {
+    fn write(&mut self, entry: &[u8]) -> io::Result<usize> {
+        let text = String::from_utf8_lossy(entry);
+        match self {
+            // The log would overwrite the live view.
+            _ if show::is_log_suppressed() => {}
+            Self::Text => streams::write_stderr(&text),
+            Self::Json => streams::write_stderr(&escape::controls(&text)),
+        }
+        Ok(entry.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Formats the message and the fields of a log entry, and escapes their control characters.
+struct EscapedFields;
+
+impl<'w> FormatFields<'w> for EscapedFields {
+    fn format_fields<R: RecordFields>(&self, mut out: Writer<'w>, fields: R) -> std::fmt::Result {
+        let mut text = String::new();
+        DefaultFields::new().format_fields(Writer::new(&mut text), fields)?;
+        out.write_str(&escape::controls(&text))
+    }
 }
 
 /// Parses a level such as `debug` or a filter such as `evenkeel=debug,kube=warn`.

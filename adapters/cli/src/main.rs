@@ -4,6 +4,7 @@ mod args;
 mod client;
 mod complete;
 mod config;
+mod escape;
 mod exit;
 mod explain;
 mod hire;
@@ -18,6 +19,7 @@ mod report;
 mod run;
 mod runtime;
 mod show;
+mod streams;
 mod validate;
 mod wait;
 
@@ -31,6 +33,8 @@ fn main() -> ExitCode {
     complete::complete_if_requested();
     let cli = Cli::parse();
     let default_log = matches!(cli.command, Command::Operator(_)).then_some(operator::DEFAULT_LOG);
+    let runs_fleets = matches!(cli.command, Command::Run(_) | Command::Operator(_));
+    let _streams = runs_fleets.then(streams::spool);
     let run_level = log::init(cli.log, default_log);
     let result = match cli.command {
         Command::Run(args) => run::run(&args, run_level),

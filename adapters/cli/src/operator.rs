@@ -5,6 +5,7 @@ use crate::{
     exit::{CliError, Exit},
     print,
     runtime::runtime,
+    streams,
 };
 use evenkeel::{file::Bytes, kube::KubeCluster, template::FieldPath};
 use evenkeel_driver::command::{self, Metrics};
@@ -140,6 +141,7 @@ pub fn operator(args: &Args) -> Result<Exit, CliError> {
         let serve_metrics = |address| command::start_metrics_server(address, print::log);
         let metrics_server = args.metrics_listen.map(serve_metrics).transpose()?;
         if metrics_server.is_some() {
+            streams::export_metrics();
             options.on_fleet_removed =
                 Some(|namespace, name| Metrics::global().remove_fleet(namespace, name));
         }

@@ -1,7 +1,7 @@
 //! Prints results and diagnostics. A closed pipe on standard output is not an error, but any other
-//! write failure is.
+//! write failure is. Control characters are escaped.
 
-use crate::exit::Exit;
+use crate::{escape, exit::Exit, streams};
 use std::{
     fmt::Display,
     io::{self, Write},
@@ -31,7 +31,10 @@ pub fn line(line: &str) -> Exit {
 #[must_use]
 pub fn text(lines: &str) -> Exit {
     let mut out = io::stdout().lock();
-    match out.write_all(lines.as_bytes()).and_then(|()| out.flush()) {
+    match out
+        .write_all(escape::controls(lines).as_bytes())
+        .and_then(|()| out.flush())
+    {
         Ok(()) => Exit::Success,
         // The reader closed the pipe, as `head` does.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Exit::Success,
@@ -42,11 +45,8 @@ pub fn text(lines: &str) -> Exit {
     }
 }
 
-/// Replaces control characters, so that untrusted text such as a server's message cannot send
-/// escape sequences to the terminal.
-fn sanitize(message: &impl Display) -> String {
-    let is_unsafe = |c: char| c.is_control() && c != '\n' && c != '\t';
-    message.to_string().replace(is_unsafe, " ")
+fn diagnostic(prefix: &str, message: &impl Display) {
+    streams::write_stderr(&escape::controls(&format!("{prefix}{message}\n")));
 }
 
 /// Prints a warning to standard error.
@@ -54,7 +54,7 @@ pub fn warning(message: &impl Display) {
     if USE_JSON_LOG.load(Relaxed) {
         tracing::warn!(target: TARGET, "{message}");
     } else {
-        let _ = writeln!(io::stderr(), "warning: {}", sanitize(message));
+        diagnostic("warning: ", message);
     }
 }
 
@@ -63,7 +63,7 @@ pub fn error(message: &impl Display) {
     if USE_JSON_LOG.load(Relaxed) {
         tracing::error!(target: TARGET, "{message}");
     } else {
-        let _ = writeln!(io::stderr(), "error: {}", sanitize(message));
+        diagnostic("error: ", message);
     }
 }
 
@@ -72,7 +72,7 @@ pub fn info(message: &impl Display) {
     if USE_JSON_LOG.load(Relaxed) {
         tracing::info!(target: TARGET, "{message}");
     } else {
-        let _ = writeln!(io::stderr(), "{}", sanitize(message));
+        diagnostic("", message);
     }
 }
 

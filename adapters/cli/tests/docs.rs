@@ -405,6 +405,7 @@ fn metrics(text: &str) -> BTreeSet<&str> {
 fn each_metric_is_documented() {
     let meter = page("adapters/runtime/src/reporting/meter.rs");
     let served = [
+        "driver/src/spool",
         "http/src/api_problems",
         "http/src/pool_metrics",
         "operator/src/worker_api",

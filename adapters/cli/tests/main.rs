@@ -39,6 +39,8 @@ mod service;
 mod serving;
 #[path = "../../tests/skip.rs"]
 mod skip;
+#[cfg(target_os = "linux")]
+mod slow_readers;
 mod spark_pods;
 mod standard_streams;
 mod stopping;
@@ -47,5 +49,6 @@ mod targets;
 #[cfg(target_os = "linux")]
 mod terminal;
 mod tls;
+mod untrusted_input;
 mod validate;
 mod waits;

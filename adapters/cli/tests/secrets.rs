@@ -197,7 +197,7 @@ fn readable_token_is_warned_of_and_server_text_is_sanitized() {
         let url = format!("http://{server}");
         let output = evenkeel(dir, &["status", &url, "--token-file", "token"]);
         let text = checked_output(&output);
-        assert!(text.contains("not [2J now"), "{text}");
+        assert!(text.contains(r"not\u001b[2J now"), "{text}");
         let warned = text.contains("other users can read this token");
         assert_eq!(warned, is_world_readable, "{text}");
     }

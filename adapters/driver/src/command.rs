@@ -14,6 +14,7 @@ pub use super::{
     cluster::{CurrentState, inspect},
     lifecycle::{Exit, Stop, reason_in_json},
     metrics::Metrics,
+    spool::{Overflow, Spool, SpoolWriter},
     tally::{Summary, Tally, seconds},
     view::{RunInfo, RunView},
 };

@@ -12,6 +12,7 @@ mod record;
 mod reload;
 pub mod reported;
 pub mod settings;
+mod spool;
 mod tally;
 mod updates;
 mod view;
@@ -25,6 +26,7 @@ use self::{
     cluster::Backend,
     lifecycle::{Exit, RunOptions, Stop},
     options::Log,
+    record::RecordFile,
     reload::Reloader,
     reported::ReportedFleet,
     updates::{FleetControl, RunningFleet, Update},
@@ -72,6 +74,8 @@ pub struct Driver {
     /// The messages about an edit that [`next_event`](Self::next_event) has not returned yet.
     messages: VecDeque<String>,
     _metrics_server: Option<JoinSet<()>>,
+    /// Declared after `fleet`, so that a dropped fleet's shutdown is recorded too.
+    record: Option<RecordFile>,
 }
 
 impl Driver {
@@ -105,10 +109,10 @@ impl Driver {
                 "executors will not know the URL of the control API; set it with --advertise",
             );
         }
-        let recorder = options
+        let record = options
             .record
             .as_deref()
-            .map(|path| record::open(path, options))
+            .map(|path| RecordFile::open(path, options))
             .transpose()?;
         let run = RunOptions {
             info: RunInfo {
@@ -160,7 +164,7 @@ impl Driver {
                 .keep_targets(options.keep_targets && file.cluster != ClusterKind::Fake)
                 .reset_targets(options.reset_targets)
                 .emit_actions(true)
-                .recorder(recorder)
+                .recorder(record.as_ref().map(RecordFile::sink))
                 .record_in_memory(record_bytes)
         });
         let fleet = fleet.map_err(|error| error.to_string())?;
@@ -172,6 +176,7 @@ impl Driver {
             run,
             messages: VecDeque::new(),
             _metrics_server: metrics_server,
+            record,
         })
     }
 
@@ -251,6 +256,9 @@ impl Driver {
             }
         };
         self.fleet.close().await;
+        if let Some(record) = self.record {
+            record.close(pending::<()>()).await;
+        }
         result.map_err(Error::Failed)
     }
 
@@ -300,6 +308,9 @@ impl Driver {
         // The run has already waited for the shutdown for as long as it may.
         Internals(self.handle()).abandon();
         self.fleet.close().await;
+        if let Some(record) = self.record {
+            record.close(stops.recv()).await;
+        }
         exit
     }
 }

@@ -1,19 +1,62 @@
-//! Opens the file that a driver writes its flight record to.
+//! The file that a driver writes its flight record to.
 
-use super::Options;
+use super::{
+    Log, Options,
+    spool::{Overflow, Spool},
+};
 use evenkeel_runtime::Sink;
 #[cfg(unix)]
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::{
     fs::{self, File, Metadata, OpenOptions, TryLockError},
-    io::{self, BufWriter},
+    io,
     path::{Path, PathBuf},
 };
+
+/// How much of the record may wait for a slow disk or reader. Beyond that, recording stops, because
+/// a record with a gap cannot be replayed.
+const MAX_UNWRITTEN_BYTES: usize = 64 << 20;
+
+/// An open flight record. Dropping it waits until the record is written.
+pub(super) struct RecordFile {
+    spool: Spool,
+    log: Log,
+}
+
+impl RecordFile {
+    pub fn open(path: &Path, options: &Options) -> Result<Self, String> {
+        let file = open(path, options)?;
+        let spool = Spool::new("record", file, MAX_UNWRITTEN_BYTES, Overflow::Fail);
+        let log = options.log;
+        Ok(Self { spool, log })
+    }
+
+    pub fn sink(&self) -> Sink {
+        Box::new(self.spool.writer())
+    }
+
+    /// Waits until the record is written, or until `cancel` resolves.
+    pub async fn close(self, cancel: impl Future) {
+        self.spool.drain_until(cancel).await;
+    }
+}
+
+impl Drop for RecordFile {
+    fn drop(&mut self) {
+        let reason = match (self.spool.drain(), self.spool.send([])) {
+            (0, Ok(())) => return,
+            (_, Err(error)) => error.to_string(),
+            (lines, _) => format!("its last {lines} lines were not written in time"),
+        };
+        let message = format!("the flight record is incomplete: {reason}");
+        (self.log)(tracing::Level::WARN, &message);
+    }
+}
 
 /// Opens the flight record file with mode 0600, because it contains names and messages from the
 /// cluster. An existing record may show the crash that led to this run, so it is renamed. Any other
 /// existing file is left untouched.
-pub(super) fn open(path: &Path, options: &Options) -> Result<Sink, String> {
+fn open(path: &Path, options: &Options) -> Result<File, String> {
     // Resolve symlinks, so that the target is renamed and the link stays in place.
     let path = &path.canonicalize().unwrap_or_else(|_| path.to_owned());
     let path_error = |reason: String| format!("{}: {reason}", path.display());
@@ -38,7 +81,7 @@ pub(super) fn open(path: &Path, options: &Options) -> Result<Sink, String> {
         })?;
         options.info(&format!("renamed the previous flight record to {name}"));
     }
-    let open = || -> io::Result<Sink> {
+    let open = || -> io::Result<File> {
         let mut file = OpenOptions::new();
         #[cfg(unix)]
         file.mode(0o600);
@@ -51,7 +94,7 @@ pub(super) fn open(path: &Path, options: &Options) -> Result<Sink, String> {
             // locks.
             let _ = file.try_lock();
         }
-        Ok(Box::new(BufWriter::new(file)))
+        Ok(file)
     };
     open().map_err(|error| path_error(format!("cannot write the flight record: {error}")))
 }

@@ -1,11 +1,7 @@
 //! The file name `-`, which stands for standard input or standard output.
 
-use crate as file;
-use std::{
-    io::{self, Read},
-    path::Path,
-    sync::OnceLock,
-};
+use crate::{self as file, text::read_bounded};
+use std::{io, path::Path, sync::OnceLock};
 
 /// Returns whether the path stands for a standard stream. A file with that name is `./-`.
 pub fn is_dash(path: &Path) -> bool {
@@ -28,9 +24,8 @@ pub fn read_text(path: &Path) -> Result<String, String> {
         return file::text(path).map_err(|error| error.to_string());
     }
     let read = || {
-        let (name, mut bytes) = (input_name(path), Vec::new());
-        let result = io::stdin().read_to_end(&mut bytes);
-        result.map_err(|error| format!("cannot read {name}: {error}"))?;
+        let (name, result) = (input_name(path), read_bounded(io::stdin()));
+        let bytes = result.map_err(|error| format!("cannot read {name}: {error}"))?;
         file::decoded(&bytes, &name).map_err(|error| error.to_string())
     };
     INPUT.get_or_init(read).clone()

@@ -3,24 +3,41 @@
 use super::error::{FileError, Position};
 use evenkeel_port::util::encoding;
 use std::{
-    env, fs, io,
+    env,
+    fs::File,
+    io::{self, Read},
     path::{Path, PathBuf},
 };
+
+/// The size of the largest file. A fleet file with 1,000 complete pod templates has about 5 MiB.
+const MAX_FILE_BYTES: u64 = 64 << 20;
 
 /// Reads the file at `path` as text, using [`expand_path`] and [`decoded`].
 ///
 /// # Errors
-/// Returns an error if the file does not exist, cannot be read, or is not text.
+/// Returns an error if the file does not exist, cannot be read, exceeds 64 MiB, or is not text.
 pub fn text(path: &Path) -> Result<String, FileError> {
     let name = path.display().to_string();
     let file_error = |message: &str| FileError::without_field(&name, None, message);
     let path = expand_path(path).map_err(|message| file_error(&message))?;
-    let bytes = fs::read(path).map_err(|error| match error.kind() {
-        io::ErrorKind::NotFound => file_error("no such file; check the path"),
-        io::ErrorKind::IsADirectory => file_error("is a directory; pass the path of a file"),
-        _ => file_error(&format!("cannot read the file: {error}")),
-    });
+    let bytes = File::open(path)
+        .and_then(read_bounded)
+        .map_err(|error| match error.kind() {
+            io::ErrorKind::NotFound => file_error("no such file; check the path"),
+            io::ErrorKind::IsADirectory => file_error("is a directory; pass the path of a file"),
+            _ => file_error(&format!("cannot read the file: {error}")),
+        });
     decoded(&bytes?, &name)
+}
+
+/// Reads all of `input`, but fails as soon as it exceeds the size limit.
+pub(crate) fn read_bounded(input: impl Read) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    if input.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)? as u64 > MAX_FILE_BYTES {
+        let reason = format!("it exceeds the limit of {} MiB", MAX_FILE_BYTES >> 20);
+        return Err(io::Error::new(io::ErrorKind::FileTooLarge, reason));
+    }
+    Ok(bytes)
 }
 
 /// Expands `~`, `$VAR` and `${VAR}` in `path`, which no shell has done if the path was quoted or

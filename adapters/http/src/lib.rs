@@ -42,7 +42,7 @@ use api_problems::ApiProblems;
 use auth::{Auth, Tokens};
 use axum::{
     Router,
-    extract::{ConnectInfo, DefaultBodyLimit, Request, connect_info::Connected},
+    extract::{ConnectInfo, Request, connect_info::Connected},
     http::{HeaderValue, header},
     middleware::{self, Next},
     routing::{get, post, put},
@@ -371,17 +371,10 @@ fn router(api: Api, auth: Arc<Auth>) -> Router {
         .route("/v1/fleet/shutdown", post(fleet::shutdown))
         .route(
             "/v1/groups/{group}",
-            put(groups::set)
-                .delete(groups::remove)
-                .layer(DefaultBodyLimit::max(MAX_LARGE_BODY_BYTES)),
+            put(groups::set).delete(groups::remove),
         )
         .route("/v1/groups/{group}/roll", post(groups::roll))
-        .route(
-            "/v1/executors",
-            get(life::all)
-                .post(reports::all)
-                .layer(DefaultBodyLimit::max(MAX_LARGE_BODY_BYTES)),
-        )
+        .route("/v1/executors", get(life::all).post(reports::all))
         .route("/v1/executors/{id}", get(life::one))
         .route("/v1/executors/{id}/log", get(log::read))
         .route("/v1/executors/{id}/registered", post(executors::registered))
@@ -398,14 +391,10 @@ fn router(api: Api, auth: Arc<Auth>) -> Router {
         .route("/v1/executors/{id}/standby", post(pool::standby))
         .route("/v1/executors/{id}/confirm", post(pool::confirm))
         .route("/v1/executors/{id}/start", post(pool::start))
-        .route(
-            "/v1/hires",
-            post(pool::hire).layer(DefaultBodyLimit::max(pool::MAX_HIRE_BYTES)),
-        )
+        .route("/v1/hires", post(pool::hire))
         .route("/v1/notices", get(notices::listen))
         .route("/v1/flight", get(past::download))
         .route("/v1/past", get(past::show))
-        .layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
         .layer(middleware::from_fn_with_state(
             (auth.clone(), api.clone()),
             auth::guard_after_upload,

@@ -109,12 +109,14 @@ impl Limits {
         let (head, body) = request.into_parts();
         let max_size = body.size_hint().upper();
         let is_large = max_size.is_none_or(|max_size| max_size > MAX_BODY_BYTES as u64);
-        let max_bytes = if by_executor {
-            MAX_BODY_BYTES
-        } else if let Some(Access::Hire(_)) = head.extensions.get() {
-            MAX_HIRE_BYTES
-        } else {
-            MAX_LARGE_BODY_BYTES
+        let by_user = matches!(head.extensions.get(), Some(Access::Hire(_)));
+        let max_bytes = match head.uri.path() {
+            _ if by_executor => MAX_BODY_BYTES,
+            "/v1/hires" => MAX_HIRE_BYTES,
+            _ if by_user => MAX_BODY_BYTES,
+            "/v1/executors" => MAX_LARGE_BODY_BYTES,
+            path if path.starts_with("/v1/groups/") => MAX_LARGE_BODY_BYTES,
+            _ => MAX_BODY_BYTES,
         };
         let permit = match is_large && !by_executor {
             true => uploads.acquire_owned().await.ok(),

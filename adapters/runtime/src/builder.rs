@@ -412,7 +412,7 @@ impl FleetBuilder {
     }
 
     /// Sets the sink for the flight record, a replayable log of all the controller's inputs and
-    /// outputs.
+    /// outputs. The fleet's task writes to the sink, so the sink must not block.
     pub fn recorder(mut self, recorder: Option<Sink>) -> Self {
         self.recorder = recorder;
         self

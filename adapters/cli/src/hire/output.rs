@@ -3,11 +3,9 @@
 //! A log merges both streams. An executor that is given a marker writes standard error as frames of
 //! `MARKER base64 \n` between the raw bytes of standard output.
 
+use crate::{escape::LogFilter, streams};
 use base64::{Engine, engine::general_purpose::STANDARD};
-use std::{
-    io::{self, Write},
-    os::fd::AsFd,
-};
+use std::io::{self, Write};
 
 /// The longest frame. Executors keep to this size, so that the kernel writes a frame atomically.
 const MAX_FRAME_BYTES: usize = 4096;
@@ -19,12 +17,18 @@ pub struct Output {
     /// The end of the log so far, if it may be the start of a frame.
     pending: Vec<u8>,
     is_empty: bool,
+    out_filter: LogFilter,
+    err_filter: LogFilter,
 }
 
 impl Output {
     pub fn new() -> Self {
-        let is_same_file = file_id(io::stdout()) == file_id(io::stderr());
-        Self::with_marker((!is_same_file).then(|| format!("\x1e{}:", super::unique_id())))
+        let marker = || format!("\x1e{}:", super::unique_id());
+        Self {
+            out_filter: LogFilter::for_stream(&io::stdout()),
+            err_filter: LogFilter::for_stream(&io::stderr()),
+            ..Self::with_marker((!streams::are_same_file()).then(marker))
+        }
     }
 
     fn with_marker(marker: Option<String>) -> Self {
@@ -32,6 +36,8 @@ impl Output {
             marker,
             pending: Vec::new(),
             is_empty: true,
+            out_filter: LogFilter::default(),
+            err_filter: LogFilter::default(),
         }
     }
 
@@ -52,7 +58,8 @@ impl Output {
 
     /// Writes the bytes that were held back as the possible start of a frame.
     pub fn flush(&mut self) -> io::Result<()> {
-        write_now(&mut io::stdout(), &std::mem::take(&mut self.pending))
+        let pending = std::mem::take(&mut self.pending);
+        write_now(&mut io::stdout(), &self.out_filter.apply(&pending))
     }
 
     fn split(
@@ -63,7 +70,7 @@ impl Output {
     ) -> io::Result<()> {
         self.is_empty &= bytes.is_empty();
         let Some(marker) = self.marker.as_deref().map(str::as_bytes) else {
-            return write_now(out, bytes);
+            return write_now(out, &self.out_filter.apply(bytes));
         };
         self.pending.extend(bytes);
         let mut rest = &self.pending[..];
@@ -71,7 +78,7 @@ impl Output {
             // Find the first marker, or the start of one at the end of the data.
             let is_marker = |&start: &usize| marker.iter().zip(&rest[start..]).all(|(a, b)| a == b);
             let start = (0..rest.len()).find(is_marker).unwrap_or(rest.len());
-            write_now(out, &rest[..start])?;
+            write_now(out, &self.out_filter.apply(&rest[..start]))?;
             rest = &rest[start..];
             let end = match rest.iter().position(|byte| *byte == b'\n') {
                 Some(newline) => newline + 1,
@@ -79,8 +86,8 @@ impl Output {
                 None => break,
             };
             match STANDARD.decode(rest[marker.len()..end].trim_ascii_end()) {
-                Ok(text) => drop(write_now(err, &text)),
-                Err(_) => write_now(out, &rest[..end])?,
+                Ok(text) => drop(write_now(err, &self.err_filter.apply(&text))),
+                Err(_) => write_now(out, &self.out_filter.apply(&rest[..end]))?,
             }
             rest = &rest[end..];
         }
@@ -91,14 +98,6 @@ impl Output {
 
 fn write_now(to: &mut impl Write, bytes: &[u8]) -> io::Result<()> {
     to.write_all(bytes).and_then(|()| to.flush())
-}
-
-/// Returns the device and inode of an open file.
-fn file_id(file: impl AsFd) -> Option<(u64, u64)> {
-    use std::{fs::File, os::unix::fs::MetadataExt};
-    let file = File::from(file.as_fd().try_clone_to_owned().ok()?);
-    let metadata = file.metadata().ok()?;
-    Some((metadata.dev(), metadata.ino()))
 }
 
 #[cfg(test)]

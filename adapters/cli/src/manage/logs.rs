@@ -3,6 +3,7 @@
 use super::{args::LogsArgs, parse_executor};
 use crate::{
     client::{api::Api, responses::Executors},
+    escape::LogFilter,
     exit::{CliError, Exit},
     print,
 };
@@ -51,8 +52,10 @@ fn print_log<T: AsRef<[u8]>>(
     mut next: impl FnMut() -> Result<Option<T>, CliError>,
 ) -> Result<Exit, CliError> {
     let mut out = io::stdout().lock();
+    let mut filter = LogFilter::for_stream(&out);
     while let Some(text) = next()? {
-        match out.write_all(text.as_ref()).and_then(|()| out.flush()) {
+        let text = filter.apply(text.as_ref());
+        match out.write_all(&text).and_then(|()| out.flush()) {
             Ok(()) => {}
             // The reader closed the pipe, as `head` does.
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => break,

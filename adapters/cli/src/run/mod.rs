@@ -8,8 +8,8 @@ use crate::{
     exit::{CliError, Exit},
     print,
     runtime::runtime,
-    show::{RunInfo, RunView, json::Json, lines::Lines, live::Live, printer::Printer},
-    stdio,
+    show::{RunInfo, RunView, json::Json, lines::Lines, live::Live},
+    stdio, streams,
     validate::{self, dry_run},
 };
 use evenkeel::{
@@ -88,6 +88,7 @@ async fn start(
     if args.with_parent {
         stop::on_parent_exit(stop.clone()).map_err(|reason| format!("--with-parent: {reason}"))?;
     }
+    streams::export_metrics();
     let executors_outlive_run = definition.file().cluster != ClusterKind::Fake;
     let starting = async { Ok(Driver::start(definition, driver_options(args)).await?) };
     let driver = unless_stopped(&mut stops, starting).await?;
@@ -106,6 +107,7 @@ async fn start(
     .await;
     // Close the live view first, so that later messages stay on the terminal.
     drop(view);
+    streams::drain_until(stops.recv()).await;
     Ok(match exit {
         command::Exit::Success => Exit::Success,
         command::Exit::Failed => Exit::Failed,
@@ -181,7 +183,7 @@ fn choose_view(
     let is_set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
     let dumb = env::var_os("TERM").is_none_or(|term| term == "dumb");
     let fleet = Some(fleet.clone());
-    let out = || Printer::new(io::stdout());
+    let out = || streams::stdout().writer();
     if format == Format::Json {
         return (Box::new(Json::new(out(), fleet)), false);
     }

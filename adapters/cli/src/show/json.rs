@@ -1,7 +1,7 @@
 //! JSON output of a run: one object per line, each with a `type`. The last one is the summary.
 
 use super::{RunInfo, RunView};
-use crate::messages;
+use crate::{escape, messages};
 use evenkeel::{
     Event, Handle,
     core::{Span, Status, input::Shutdown},
@@ -40,7 +40,7 @@ impl<W: Write> Json<W> {
 
     fn write_line(&mut self, line: &impl Serialize) -> io::Result<()> {
         let text = serde_json::to_string(line)?;
-        writeln!(self.out, "{text}")?;
+        writeln!(self.out, "{}", escape::controls(&text))?;
         self.out.flush()
     }
 

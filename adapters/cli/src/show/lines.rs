@@ -1,7 +1,7 @@
 //! Plain-text output of a run, with one line per event.
 
 use super::{RunInfo, RunView, describe_shutdown, level};
-use crate::messages;
+use crate::{escape, messages};
 use evenkeel::{
     Event, Handle,
     core::{ActionId, Span, Status, input::Shutdown},
@@ -57,6 +57,8 @@ impl<W: Write> Lines<W> {
             return Ok(());
         }
         let (seconds, tenths) = (now.0 / 1000, now.0 % 1000 / 100);
+        // Indent further lines, so that a quoted text cannot pass for an event.
+        let text = escape::controls(text).replace('\n', "\n          ");
         writeln!(self.out, "{seconds:>5}.{tenths}s  {text}")?;
         self.out.flush()
     }

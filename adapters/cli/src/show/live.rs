@@ -5,7 +5,7 @@ use super::{
     lines::{listen_message, summary_lines},
     terminal::{Row, Screen, TextStyle},
 };
-use crate::messages;
+use crate::{escape, messages, streams};
 use evenkeel::{
     Event, Handle,
     core::{ActionId, Span, Status, input::Shutdown, output::Notice},
@@ -248,7 +248,8 @@ impl RunView for Live {
     fn tick(&mut self, now: Span, calls: &BTreeMap<&'static str, u64>) -> io::Result<()> {
         self.stale |= self.now.0 / 1000 != now.0 / 1000;
         self.now = now;
-        if !std::mem::take(&mut self.stale) {
+        // A terminal that has not taken the last frame yet skips this one.
+        if !streams::stdout().is_idle() || !std::mem::take(&mut self.stale) {
             return Ok(());
         }
         self.calls.clone_from(calls);
@@ -263,11 +264,11 @@ impl RunView for Live {
 
     fn end(&mut self, _: Span, summary: &Summary) -> io::Result<()> {
         self.screen = None;
-        let mut out = io::stdout();
+        let mut out = streams::stdout().writer();
         for line in self.failed.take().into_iter().chain(summary_lines(summary)) {
-            writeln!(out, "{line}")?;
+            writeln!(out, "{}", escape::controls(&line))?;
         }
-        Ok(())
+        out.flush()
     }
 }
 

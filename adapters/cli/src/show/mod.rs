@@ -4,7 +4,6 @@ pub mod json;
 mod level;
 pub mod lines;
 pub mod live;
-pub mod printer;
 mod terminal;
 
 pub use evenkeel_driver::command::{RunInfo, RunView};

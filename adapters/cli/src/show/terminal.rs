@@ -1,6 +1,7 @@
 //! Full-screen drawing on a terminal. The terminal is always restored afterwards, even after a
 //! panic.
 
+use crate::{escape, streams};
 use crossterm::{
     cursor::{Hide, MoveTo, Show},
     execute, queue,
@@ -10,10 +11,11 @@ use crossterm::{
         EndSynchronizedUpdate, EnterAlternateScreen, LeaveAlternateScreen,
     },
 };
+use evenkeel_driver::command::SpoolWriter;
 use rustix::{process::getpgrp, termios::tcgetpgrp};
 use std::{
     fs,
-    io::{self, IsTerminal, Stdout, Write},
+    io::{self, IsTerminal, Write},
     os::unix::fs::MetadataExt,
     panic,
     sync::atomic::{AtomicBool, Ordering::Relaxed},
@@ -42,7 +44,7 @@ pub type Row = Vec<(TextStyle, String)>;
 
 /// A terminal in raw mode that shows its alternate screen.
 pub struct Screen {
-    out: Stdout,
+    out: SpoolWriter,
     size: (u16, u16),
 }
 
@@ -67,7 +69,7 @@ impl Screen {
             previous_hook(panic);
         }));
         let mut screen = Self {
-            out: io::stdout(),
+            out: streams::stdout().writer(),
             size: (0, 0),
         };
         let device = |path| fs::metadata(path).ok().map(|file| file.rdev());
@@ -103,7 +105,12 @@ impl Drop for Screen {
 
 /// Restores the terminal. Errors are ignored because there is nowhere to report them.
 fn restore_terminal() {
-    let _ = execute!(io::stdout(), EnableLineWrap, Show, LeaveAlternateScreen);
+    let _ = execute!(
+        streams::stdout().writer(),
+        EnableLineWrap,
+        Show,
+        LeaveAlternateScreen
+    );
     let _ = terminal::disable_raw_mode();
     LOG_SUPPRESSED.store(false, Relaxed);
 }
@@ -119,7 +126,7 @@ fn write_row(out: &mut impl Write, row: &Row) -> io::Result<()> {
             TextStyle::Red => style.red(),
         };
         // Text from the cluster is untrusted and must not send escape sequences to the terminal.
-        let text = text.replace(char::is_control, " ");
+        let text = escape::controls(text).replace(['\n', '\t'], " ");
         queue!(out, PrintStyledContent(style.apply(text)))?;
     }
     Ok(())
@@ -137,6 +144,9 @@ mod tests {
             "denied\u{1b}[2J\r\nby \u{9b}policy".to_owned(),
         )];
         write_row(&mut out, &row).expect("writing to a Vec cannot fail");
-        assert_eq!(String::from_utf8_lossy(&out), "denied [2J  by  policy");
+        assert_eq!(
+            String::from_utf8_lossy(&out),
+            r"denied\u001b[2J\u000d by \u009bpolicy"
+        );
     }
 }

@@ -199,9 +199,35 @@ pub fn is_record(path: &std::path::Path) -> bool {
 /// Upper bound on the size of a header, which includes the config of every group.
 const MAX_HEAD_BYTES: u64 = 64 << 20;
 
+/// The size of the longest line. A header or a list takes about 1 KiB for each executor.
+const MAX_LINE_BYTES: u64 = 512 << 20;
+
+/// Like [`io::Lines`], but fails at a line that exceeds [`MAX_LINE_BYTES`].
+struct Lines<R>(R);
+
+impl<R: BufRead> Iterator for Lines<R> {
+    type Item = io::Result<String>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let mut line = String::new();
+        match (&mut self.0).take(MAX_LINE_BYTES + 1).read_line(&mut line) {
+            Ok(0) => None,
+            Ok(length) if length as u64 > MAX_LINE_BYTES => {
+                let reason = format!("a line exceeds the limit of {} MiB", MAX_LINE_BYTES >> 20);
+                Some(Err(io::Error::new(io::ErrorKind::FileTooLarge, reason)))
+            }
+            Ok(_) => {
+                line.truncate(line.trim_end_matches(['\r', '\n']).len());
+                Some(Ok(line))
+            }
+            Err(error) => Some(Err(error)),
+        }
+    }
+}
+
 /// An iterator over the steps of a flight record.
 pub struct Steps<R: BufRead> {
-    lines: std::iter::Peekable<std::iter::Zip<std::ops::RangeFrom<u64>, io::Lines<R>>>,
+    lines: std::iter::Peekable<std::iter::Zip<std::ops::RangeFrom<u64>, Lines<R>>>,
     truncated: bool,
     config_changes: ConfigChanges,
 }
@@ -211,7 +237,7 @@ pub struct Steps<R: BufRead> {
 /// # Errors
 /// Fails if the input cannot be read or is not a flight record in a supported format.
 pub fn open<R: BufRead>(record: R) -> Result<(Head, Steps<R>), ReplayError> {
-    let mut lines = record.lines();
+    let mut lines = Lines(record);
     let head = lines.next().ok_or(ReplayError::Empty)??;
     let format: Format = serde_json::from_str(&head).map_err(ReplayError::NoRecord)?;
     if format.format != FORMAT {
