@@ -6,18 +6,19 @@ use crate::{
     input::{Checkpoint, DesiredChange, LeaseResult},
     observed::Input,
     output::Output,
-    plan::{Plan, Status, WakeReason},
-    reconcile::{Desired, plan},
+    plan::{GroupStatus, Plan, Status, WakeReason},
+    reconcile::{Desired, PartialPlan, agenda::Agenda, plan},
     rules::{
         live::{renewal::LeaseScheduler, shutdown::ShutdownState},
         see::list_watch::ListWatch,
     },
-    snapshot::{Change, GroupState, Snapshot},
+    snapshot::{Change, GroupState, Snapshot, set_membership},
     types::{ActionId, Group, Name, RequestId, Time},
 };
+use im::OrdSet;
 use serde::{Deserialize, Serialize};
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     sync::Arc,
 };
 
@@ -53,6 +54,27 @@ pub struct Controller {
     queued: BTreeMap<Group, u64>,
     wake: Option<(Time, WakeReason)>,
     pub(crate) outputs: VecDeque<Output>,
+    #[serde(skip)]
+    cache: Cache,
+}
+
+/// What the controller remembers of its plans, to save work. The first plan without it visits all
+/// groups and restores it.
+#[derive(Clone, Debug, Default)]
+struct Cache {
+    agenda: Agenda,
+    /// The groups that keep the fleet from being at its target.
+    unconverged: OrdSet<Group>,
+    /// Whether every plan visits all groups.
+    is_disabled: bool,
+    /// Number of groups that the plans have visited so far.
+    visits: u64,
+}
+
+impl PartialEq for Cache {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
 }
 
 /// Upper bound on the reconcile passes per input. Planning converges sooner, because each pass
@@ -78,6 +100,7 @@ impl Controller {
             queued: BTreeMap::new(),
             wake: None,
             outputs: VecDeque::new(),
+            cache: Cache::default(),
         }
     }
 
@@ -100,20 +123,24 @@ impl Controller {
         self.update_schedulers(at, &input);
         self.run_idle_check(at);
         let mut passes = 0;
-        let plan = loop {
+        let PartialPlan { plan, visited } = loop {
             passes += 1;
-            let last = passes > MAX_PASSES;
-            let plan = plan(&self.snapshot, &self.desired, &self.config, last);
-            if last || plan.is_settled() {
-                break plan;
+            let (last, agenda) = (passes > MAX_PASSES, &mut self.cache.agenda);
+            self.snapshot.refresh_lookup(&self.config);
+            let next = plan(&self.snapshot, &self.desired, &self.config, agenda, last);
+            let visits = (next.visited.as_ref()).map_or(self.snapshot.groups.len(), BTreeSet::len);
+            self.cache.visits += visits as u64;
+            if last || next.plan.is_settled() {
+                break next;
             }
-            self.issue(at, plan);
+            self.issue(at, next.plan);
         };
+        self.snapshot.lookup.unplanned = (!self.cache.is_disabled).then(BTreeSet::new);
         self.run_lease(at);
         self.run_shutdown(at);
         self.run_list_watch(at);
         self.wake = plan.wake;
-        self.emit_status(plan);
+        self.emit_status(plan, visited);
     }
 
     /// Takes the next queued output. This has no other effect, so the timing of the call does not
@@ -181,6 +208,19 @@ impl Controller {
         &self.status
     }
 
+    /// Makes every plan visit all groups. Tests compare such a controller with a normal one.
+    #[doc(hidden)]
+    pub fn visit_all_groups(&mut self) {
+        (self.cache.is_disabled, self.snapshot.lookup.unplanned) = (true, None);
+    }
+
+    /// Returns how many groups the plans have visited so far. Tests count the work by it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn visited_groups(&self) -> u64 {
+        self.cache.visits
+    }
+
     /// Applies a change of the desired state as if the engine had requested it.
     pub(crate) fn apply_own_change(&mut self, at: Time, change: DesiredChange) {
         self.desired.apply(&change);
@@ -235,45 +275,64 @@ impl Controller {
         }
     }
 
-    fn emit_status(&mut self, plan: Plan) {
-        let at_target = self.is_at_target(&plan);
+    /// Updates the status from a plan that has visited these groups, or all of them.
+    fn emit_status(&mut self, mut plan: Plan, visited: Option<BTreeSet<Group>>) {
+        let visited = visited.unwrap_or_else(|| {
+            let groups = self.status.groups.keys().chain(plan.groups.keys());
+            groups.cloned().collect()
+        });
+        let (mut groups, mut has_changed, mut must_emit) =
+            (self.status.groups.clone(), false, false);
+        for group in visited {
+            let (before, now) = (groups.get(&group), plan.groups.remove(&group));
+            let is_unconverged = now
+                .as_ref()
+                .is_some_and(|it| !self.has_converged(&group, it));
+            set_membership(&mut self.cache.unconverged, group.clone(), is_unconverged);
+            if before != now.as_ref() {
+                let both = before.zip(now.as_ref());
+                must_emit |= !both.is_some_and(|(before, now)| before.eq_ignoring_reasons(now));
+                has_changed = true;
+                match now {
+                    Some(now) => groups.insert(group, now),
+                    None => groups.remove(&group),
+                };
+            }
+        }
         let status = Status {
-            groups: plan.groups,
+            groups,
             findings: plan.findings,
-            at_target,
+            at_target: self.snapshot.is_acting() && self.cache.unconverged.is_empty(),
             ..Status::default()
         };
+        must_emit |=
+            status.at_target != self.status.at_target || status.findings != self.status.findings;
         // Also emit a status when only the queued counts change, because consumers read
         // [`Snapshot::queued`] on each status.
         let known = self.queued.iter().map(|(group, count)| (group, *count));
-        if !self.status.eq_ignoring_reasons(&status) || !self.snapshot.queued().eq(known) {
+        if must_emit || !self.snapshot.queued().eq(known) {
             let queued = self.snapshot.queued();
             self.queued = queued
                 .map(|(group, count)| (group.clone(), count))
                 .collect();
             self.status = Arc::new(status);
             self.outputs.push_back(Output::Status(self.status.clone()));
-        } else if *self.status != status {
+        } else if has_changed {
             self.status = Arc::new(status);
         }
     }
 
-    fn is_at_target(&self, plan: &Plan) -> bool {
-        let groups = &self.snapshot.groups;
-        self.snapshot.is_acting()
-            && plan.groups.iter().all(|(group, status)| {
-                let state = groups.get(group);
-                let tally = state.map(|state| state.tally).unwrap_or_default();
-                let roll = &self.config.group(group).roll;
-                let is_rolling_out =
-                    |state: &GroupState| state.is_rolling_out(roll, status.rolling);
-                status.counting == status.target
-                    && (tally.unavailable == 0 || !state.is_some_and(is_rolling_out))
-                    && tally.healthy == tally.counting
-                    && self.config.policy(group).has_converged(status)
-                    && tally.leaving == 0
-                    && tally.open_writes == 0
-            })
+    fn has_converged(&self, group: &Group, status: &GroupStatus) -> bool {
+        let state = self.snapshot.groups.get(group);
+        let tally = state.map(|state| state.tally).unwrap_or_default();
+        let roll = &self.config.group(group).roll;
+        let is_rolling_out = |state: &GroupState| state.is_rolling_out(roll, status.rolling);
+        status.counting == status.target
+            && (tally.unavailable == 0 || !state.is_some_and(is_rolling_out))
+            && tally.healthy == tally.counting
+            && self.config.policy(group).has_converged(status)
+            && tally.leaving == 0
+            && tally.open_writes == 0
     }
 
     /// Sets the config of the given groups. This makes no decisions by itself, so call
@@ -300,5 +359,6 @@ impl Controller {
         }
         self.snapshot.reconfigure(&self.config, &config);
         self.config = config;
+        self.snapshot.lookup.unplanned = None;
     }
 }

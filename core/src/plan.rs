@@ -7,7 +7,7 @@ use crate::{
     output::{Action, Notice, Why},
     types::{ExecutorId, Group, Name, Time},
 };
-use im::OrdSet;
+use im::{OrdMap, OrdSet, ordmap::DiffItem};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -77,8 +77,9 @@ pub struct Decision {
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Status {
-    /// The status of each group that is desired or still has executors.
-    pub groups: BTreeMap<Group, GroupStatus>,
+    /// The status of each group that is desired or still has executors. Consecutive statuses share
+    /// the entries that have not changed.
+    pub groups: OrdMap<Group, GroupStatus>,
     /// The currently detected problems.
     pub findings: OrdSet<Finding>,
     /// Whether the fleet has converged: every group is at its target, all executors are registered
@@ -98,30 +99,32 @@ impl Status {
         group.is_some_and(|group| group.reasons.contains_key(&reason))
     }
 
+    /// Returns the groups that were added, removed or changed since `earlier`, each with its earlier
+    /// and its current status. For two statuses of one controller, the cost is proportional to the
+    /// number of changes.
+    #[doc(hidden)]
+    pub fn changes_since<'a>(
+        &'a self,
+        earlier: &'a Self,
+    ) -> impl Iterator<Item = (&'a Group, Option<&'a GroupStatus>, Option<&'a GroupStatus>)> {
+        earlier
+            .groups
+            .diff(&self.groups)
+            .map(|change| match change {
+                DiffItem::Add(group, new) => (group, None, Some(new)),
+                DiffItem::Remove(group, old) => (group, Some(old), None),
+                DiffItem::Update { old, new } => (new.0, Some(old.1), Some(new.1)),
+            })
+    }
+
     /// Compares two statuses of a controller, except for their precise reasons. Older flight records
     /// lack those, so they can affect neither when a status is emitted nor whether a replay matches.
     pub(crate) fn eq_ignoring_reasons(&self, other: &Self) -> bool {
-        fn groups(status: &Status) -> impl Iterator<Item = impl PartialEq> {
-            status.groups.iter().map(|(name, group)| {
-                let GroupStatus {
-                    target,
-                    counting,
-                    serving,
-                    by_class,
-                    failures,
-                    outdated,
-                    rolling,
-                    unmet,
-                    reasons: _,
-                } = group;
-                (
-                    name, target, counting, serving, by_class, failures, outdated, rolling, unmet,
-                )
-            })
-        }
+        let mut changes = self.changes_since(other);
         self.at_target == other.at_target
             && self.findings == other.findings
-            && groups(self).eq(groups(other))
+            && changes
+                .all(|(_, old, new)| old.zip(new).is_some_and(|(a, b)| a.eq_ignoring_reasons(b)))
     }
 }
 
@@ -155,6 +158,27 @@ pub struct GroupStatus {
 }
 
 impl GroupStatus {
+    /// See [`Status::eq_ignoring_reasons`].
+    pub(crate) fn eq_ignoring_reasons(&self, other: &Self) -> bool {
+        fn fields(group: &GroupStatus) -> impl PartialEq {
+            let GroupStatus {
+                target,
+                counting,
+                serving,
+                by_class,
+                failures,
+                outdated,
+                rolling,
+                unmet,
+                reasons: _,
+            } = group;
+            (
+                target, counting, serving, by_class, failures, outdated, rolling, unmet,
+            )
+        }
+        fields(self) == fields(other)
+    }
+
     /// Returns the number of executors that are short of the target for the given reason.
     #[must_use]
     pub fn short_for(&self, reason: Unmet) -> u64 {

@@ -3,9 +3,12 @@
 use crate::harness::{Harness, count_creates, desired_groups, edited, enable_claims, pod};
 use evenkeel_core::{
     Config, Controller, ExecutorId, Input, Revision, Span, Uid,
-    config::Shrink,
+    config::{SelfReporting, Shrink},
     input::{ClaimView, DesiredChange, EngineReport, Phase, Shutdown},
-    observed::{PodView, WatchEvent},
+    observed::{PodView, Report, WatchEvent, WorkReport},
+    plan::Reason,
+    service::{Amount, Service},
+    work::WorkState,
 };
 use std::time::{Duration, Instant};
 
@@ -156,6 +159,58 @@ fn claim_deleting_fleet(count: u32) -> Harness {
     let mut harness = fleet_with_claims(count);
     harness.change_desired(|change| change.shutdown = Some(Shutdown::Delete));
     harness
+}
+
+/// Returns a fleet that replaces all its executors at once, and waits for the responses.
+fn rolling_fleet(count: u32) -> Harness {
+    let mut harness = running_fleet(count, EngineReport::Busy);
+    harness.reconfigure(|config| config.other_groups.roll.at_once = 2 * count);
+    harness.change_desired(|change| change.groups = desired_groups(count.into(), 8));
+    assert_eq!(
+        harness.controller.status().groups["a"].rolling,
+        count.into()
+    );
+    harness
+}
+
+/// Returns a service of busy workers whose rollout waits for the one that may drain.
+fn waiting_service(count: u32) -> Harness {
+    let mut service = Service::default();
+    (service.max_unavailable, service.max_draining) = (Amount::Count(5), Amount::Count(1));
+    let as_service = |config: &mut Config| {
+        let reporting = SelfReporting::new(Span::seconds(60), None);
+        config.other_groups.self_reporting.insert(reporting).service = Some(service);
+    };
+    let pods = (1..=count).map(|sequence| pod_view(sequence, 5, Phase::Running));
+    let mut harness = Harness::with_config(as_service, count.into(), pods.collect());
+    for sequence in 1..=count {
+        let report = busy_worker(sequence);
+        harness.controller.observe(harness.now, report);
+    }
+    harness.change_desired(|change| change.groups = desired_groups(count.into(), 8));
+    assert!(
+        harness
+            .controller
+            .status()
+            .has_reason("a", Reason::MaxDraining)
+    );
+    harness
+}
+
+fn busy_worker(sequence: u32) -> Input {
+    let report = WorkReport::new(ExecutorId::new(1, sequence), WorkState::Busy, None);
+    Input::Report(Report::Work(report))
+}
+
+#[test]
+fn report_during_a_rollout_is_independent_of_its_size() {
+    assert_independent_of_size("rolling", |count| {
+        let report = EngineReport::Busy(ExecutorId::new(1, 7)).into();
+        [
+            measure_input(&mut rolling_fleet(count), &report).0,
+            measure_input(&mut waiting_service(count), &busy_worker(7)).0,
+        ]
+    });
 }
 
 /// Asserts that a no-op input takes about the same time in a small and a large fleet, both built by

@@ -3,6 +3,7 @@
 
 mod costs;
 mod ends;
+mod groups;
 mod harness;
 mod large;
 mod layout;

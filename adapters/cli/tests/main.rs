@@ -21,6 +21,7 @@ mod import_spark;
 mod kit;
 mod logging;
 mod manage;
+mod many_groups;
 mod names;
 mod pool;
 mod pool_access;

@@ -14,6 +14,7 @@ pub mod reported;
 pub mod settings;
 mod spool;
 mod tally;
+mod totals;
 mod updates;
 mod view;
 
@@ -25,6 +26,7 @@ use self::{
     api::{ApiListener, socket::ControlSocket},
     cluster::Backend,
     lifecycle::{Exit, RunOptions, Stop},
+    metrics::Metrics,
     options::Log,
     record::RecordFile,
     reload::Reloader,
@@ -74,6 +76,7 @@ pub struct Driver {
     /// The messages about an edit that [`next_event`](Self::next_event) has not returned yet.
     messages: VecDeque<String>,
     _metrics_server: Option<JoinSet<()>>,
+    _metrics_cleanup: JoinSet<()>,
     /// Declared after `fleet`, so that a dropped fleet's shutdown is recorded too.
     record: Option<RecordFile>,
 }
@@ -168,6 +171,11 @@ impl Driver {
                 .record_in_memory(record_bytes)
         });
         let fleet = fleet.map_err(|error| error.to_string())?;
+        let mut metrics_cleanup = JoinSet::new();
+        if listener.is_some() || metrics_server.is_some() {
+            let (name, status) = (file.fleet.clone(), fleet.handle().status());
+            metrics_cleanup.spawn(Metrics::global().expire_groups(name, status));
+        }
         let server = listener.map(|listener| listener.serve(fleet.handle().clone(), reviewer));
         let (server, access) = server.transpose()?.unzip();
         let reloader = Reloader::new(definition, options);
@@ -176,6 +184,7 @@ impl Driver {
             run,
             messages: VecDeque::new(),
             _metrics_server: metrics_server,
+            _metrics_cleanup: metrics_cleanup,
             record,
         })
     }

@@ -4,10 +4,11 @@
 use super::{
     Edit, Log,
     tally::Tally,
+    totals::Totals,
     updates::{FleetControl, SyncState, Update},
     view::{RunInfo, RunView},
 };
-use evenkeel_core::{ExecutorId, Span, Status, input::Shutdown, output::Notice, plan::Reason};
+use evenkeel_core::{ExecutorId, Span, Status, input::Shutdown, output::Notice};
 use evenkeel_runtime::{Event, status_lines};
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 use tokio::{
@@ -134,15 +135,13 @@ struct Run<'a> {
     was_killed: bool,
     /// Whether the message about a slow shutdown has been shown.
     wait_reported: bool,
-    /// Number of executors that are being removed and may still have a task.
-    busy_count: u64,
     /// When the shutdown last waited for drains.
     last_drain_wait: Instant,
     /// The cluster operations that are currently failing. If there are any, a slow shutdown checks
     /// whether to give up.
     failing_operations: BTreeSet<&'static str>,
-    /// Current number of executors.
-    executor_count: u64,
+    /// The sums of the latest status. Unlike the tally, they include the shutdown.
+    totals: Totals,
 }
 
 /// Runs the fleet until it stops. The first message on `stops` starts a shutdown, and each
@@ -170,10 +169,9 @@ pub async fn run(
         last_stop: None,
         was_killed: false,
         wait_reported: false,
-        busy_count: 0,
         last_drain_wait: Instant::now(),
         failing_operations: BTreeSet::new(),
-        executor_count: 0,
+        totals: Totals::default(),
     };
     run.display(|view| view.begin(&options.info));
     let mut ticks = interval(TICK);
@@ -255,7 +253,7 @@ impl Run<'_> {
 
     /// Returns whether the shutdown waits for drains, instead of for a cluster that is failing.
     fn waits_for_drains(&self) -> bool {
-        self.is_draining() && (self.busy_count > 0 || self.failing_operations.is_empty())
+        self.is_draining() && (self.totals.busy > 0 || self.failing_operations.is_empty())
     }
 
     /// Starts or shortens the shutdown. Returns `false` if the run is to exit immediately.
@@ -288,7 +286,7 @@ impl Run<'_> {
         self.stops_to_ignore = u32::from(self.shutdown_started.is_none());
         let policy = *self.options.shutdown.get_or_insert(Shutdown::Delete);
         self.begin_shutdown(ORPHANED);
-        if self.is_draining() && policy == Shutdown::Delete && self.busy_count > 0 {
+        if self.is_draining() && policy == Shutdown::Delete && self.totals.busy > 0 {
             self.end_drain();
         }
     }
@@ -365,12 +363,12 @@ impl Run<'_> {
     /// Shows what the shutdown is waiting for, at most once.
     fn report_wait(&mut self) {
         if !std::mem::replace(&mut self.wait_reported, true) {
-            let (now, executor_count) = (self.now(), self.executor_count);
+            let (now, executor_count) = (self.now(), self.totals.executors);
             let terminates = self.policy.is_some_and(|policy| policy != Shutdown::Leave);
             let message = match terminates && executor_count > 0 {
-                true if self.is_draining() && self.busy_count > 0 => format!(
+                true if self.is_draining() && self.totals.busy > 0 => format!(
                     "waiting for the tasks of {}",
-                    status_lines::executors(self.busy_count)
+                    status_lines::executors(self.totals.busy)
                 ),
                 true => format!(
                     "waiting for {} to terminate",
@@ -394,12 +392,7 @@ impl Run<'_> {
         // The statuses of a shutdown must not count as the state before it.
         self.detect_shutdown();
         let now = self.now();
-        let classes = status
-            .groups
-            .values()
-            .flat_map(|group| group.by_class.values());
-        self.executor_count = classes.sum();
-        self.busy_count = busy_executors(status);
+        self.totals.update(status);
         if self.shutdown_started.is_none() {
             self.tally.record_status(status, now);
         }
@@ -467,13 +460,6 @@ impl Run<'_> {
     }
 }
 
-/// Returns the number of executors that are being removed and may still have a task.
-fn busy_executors(status: &Status) -> u64 {
-    let groups = status.groups.values();
-    let waits = groups.filter_map(|group| group.reasons.get(&Reason::WaitingForTasks));
-    waits.map(|wait| wait.executors).sum()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -482,7 +468,7 @@ mod tests {
     use evenkeel_core::{
         ExecutorId,
         output::{Cause, Evidence},
-        plan::{Class, GroupStatus, Unfilled, Unmet},
+        plan::{Class, GroupStatus, Reason, Unfilled, Unmet},
     };
     use std::{
         collections::{BTreeMap, VecDeque},

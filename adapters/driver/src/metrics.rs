@@ -1,8 +1,10 @@
 //! Records the library's metrics and renders them in the Prometheus text format.
 //!
 //! This module combines the registry and the formatter that `PrometheusRecorder` is made of. That
-//! recorder cannot remove a series, which the operator must do when a Fleet is deleted.
+//! recorder cannot remove a series, which must happen when a group or one of the operator's Fleets
+//! is removed.
 
+use evenkeel_core::{Name, Status};
 use evenkeel_port::util::lock;
 use metrics::{
     Counter, Gauge, Histogram, Key, KeyName, Label, Metadata, Recorder, SharedString, Unit,
@@ -13,10 +15,16 @@ use metrics_exporter_prometheus::{
 };
 use metrics_util::registry::{AtomicStorage, Registry};
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fmt::Display,
     sync::{Arc, Mutex, OnceLock, atomic::Ordering},
+    time::Duration,
 };
+use tokio::{sync::watch, time::sleep};
+
+/// A removed group keeps its series for one to two of these intervals, so that a scrape can still
+/// read their final values.
+const EXPIRY_INTERVAL: Duration = Duration::from_secs(35);
 
 /// A registry of all metrics recorded so far. Clones share the same registry.
 #[derive(Clone)]
@@ -80,9 +88,35 @@ impl Metrics {
             Label::new("namespace", namespace.to_owned()),
             Label::new("fleet", fleet.to_owned()),
         ];
-        let is_other = |key: &Key| !key.labels().as_slice().starts_with(&labels);
-        self.registry.retain_counters(|key, _| is_other(key));
-        self.registry.retain_gauges(|key, _| is_other(key));
+        self.retain(|key| !key.labels().as_slice().starts_with(&labels));
+    }
+
+    /// Keeps removing the series of the groups that have left a fleet's status.
+    pub(crate) async fn expire_groups(&self, fleet: Name, status: watch::Receiver<Arc<Status>>) {
+        fn label<'a>(key: &'a Key, name: &str) -> Option<&'a str> {
+            key.labels().find(|it| it.key() == name).map(Label::value)
+        }
+        let mut missing = BTreeSet::new();
+        loop {
+            sleep(EXPIRY_INTERVAL).await;
+            let (status, expired) = (status.borrow().clone(), std::mem::take(&mut missing));
+            self.retain(|key| {
+                let group = label(key, "group").filter(|_| label(key, "fleet") == Some(&fleet));
+                group.is_none_or(|group| {
+                    let is_missing = !status.groups.contains_key(group);
+                    let is_expired = is_missing && expired.contains(group);
+                    if is_missing && !is_expired {
+                        missing.insert(group.to_owned());
+                    }
+                    !is_expired
+                })
+            });
+        }
+    }
+
+    fn retain(&self, mut is_kept: impl FnMut(&Key) -> bool) {
+        self.registry.retain_counters(|key, _| is_kept(key));
+        self.registry.retain_gauges(|key, _| is_kept(key));
     }
 }
 
@@ -133,6 +167,26 @@ mod tests {
              # HELP wanted How many\\nare \\\\ wanted\n# TYPE wanted gauge\n\
              wanted{group=\"c\"} 3\nwanted{group=\"a \\\"b\\\" \\\\\",fleet=\"demo\"} 2.5\n\n"
         );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn series_of_a_removed_group_expire() {
+        let metrics = Metrics::new();
+        with_local_recorder(&metrics, || {
+            for (fleet, group) in [("own", "kept"), ("own", "removed"), ("other", "removed")] {
+                counter!("started_total", "fleet" => fleet, "group" => group).increment(1);
+                gauge!("ready", "fleet" => fleet, "group" => group).set(0);
+            }
+        });
+        let mut status = Status::default();
+        status.groups.insert("kept".into(), Default::default());
+        let status = watch::channel(Arc::new(status)).1;
+        let mut expiry = std::pin::pin!(metrics.expire_groups("own".into(), status));
+        for expected in [6, 4] {
+            let _ = tokio::time::timeout(Duration::from_secs(40), &mut expiry).await;
+            assert_eq!(metrics.render().matches("group=").count(), expected);
+        }
+        assert!(!metrics.render().contains(r#"fleet="own",group="removed""#));
     }
 
     #[test]

@@ -1,10 +1,11 @@
 //! Collects the statistics for the summary of a run.
 
+use super::totals::Totals;
 use evenkeel_core::{
     ActionId, Span, Status,
     observed::Outcome,
     output::{Action, Notice},
-    plan::{Finding, GroupStatus, Unmet},
+    plan::Finding,
 };
 use evenkeel_runtime::Event;
 use serde::Serialize;
@@ -21,6 +22,7 @@ pub struct Tally {
     /// Whether the fleet's failure budget is exhausted.
     pub halted: bool,
     in_flight: BTreeMap<ActionId, ActionKind>,
+    totals: Totals,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -73,19 +75,11 @@ impl Tally {
     /// Records the latest status, received at `now`.
     pub fn record_status(&mut self, status: &Status, now: Span) {
         self.so_far.at_target = status.at_target;
-        let mut groups = status.groups.values();
-        // If the namespace does not exist, no controller holds the lease. If it is only
-        // terminating, it still has executors.
-        self.is_standby = groups.any(|group| {
-            let namespace_gone = group.unmet.contains_key(&Unmet::NamespaceGone);
-            group.unmet.contains_key(&Unmet::NoLease)
-                || (namespace_gone && group.by_class.is_empty())
-        });
+        self.totals.update(status);
+        self.is_standby = self.totals.standby_groups > 0;
         // A fleet that is shutting down is also at its target of zero, which must not clear
         // `halted`.
-        let wants_executors = status.groups.values().any(|group| group.target > 0);
-        let is_halted = |group: &GroupStatus| group.unmet.contains_key(&Unmet::Halted);
-        if status.at_target && wants_executors && !status.groups.values().any(is_halted) {
+        if status.at_target && self.totals.wanted_groups > 0 && self.totals.halted_groups == 0 {
             // The engine or another client has resumed the fleet.
             self.halted = false;
         }
@@ -137,6 +131,7 @@ pub struct Summary {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use evenkeel_core::plan::{GroupStatus, Unmet};
     use evenkeel_core::{
         ExecutorId,
         input::Failure,

@@ -148,7 +148,7 @@ struct Api {
     notices: Arc<NoticeBuffer>,
     pool: Arc<pool::PoolService>,
     metrics: Option<Metrics>,
-    page_cache: past::PageCache,
+    history: past::HistoryCache,
     limits: limits::Limits,
     problems: Arc<ApiProblems>,
 }
@@ -257,7 +257,7 @@ impl Server {
                 pool,
                 notices: Arc::new(notices),
                 metrics,
-                page_cache: past::PageCache::default(),
+                history: past::HistoryCache::default(),
                 limits: limits::Limits::default(),
                 problems: Arc::default(),
             },

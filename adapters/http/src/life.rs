@@ -4,9 +4,9 @@ use super::{Api, executor_ref, past, problem::Problem};
 use axum::{Json, extract::State};
 use evenkeel_core::{Time, output::Why};
 use evenkeel_runtime::{Internals, explanations, json::variant_name};
-use evenkeel_timeline::{End, Page};
+use evenkeel_timeline::End;
 use serde::Serialize;
-use std::{collections::BTreeMap, time::Instant};
+use std::collections::BTreeMap;
 
 /// An executor's details and history.
 #[derive(Serialize)]
@@ -57,26 +57,17 @@ pub(super) async fn one(
     path: executor_ref::PathParam,
 ) -> Result<Json<Life>, Problem> {
     let id = executor_ref::id(&api, path)?;
-    let now = Instant::now();
     let snapshot = api.handle.snapshot().await?;
     let executor = snapshot.executor(id);
-    let page = match executor.is_some() {
-        true => past::page(&api).await,
-        false => past::page_after(&api, now).await,
-    };
-    let name = id.to_string();
-    let lane = page.as_ref().ok().and_then(|page| {
-        let mut lanes = page.lanes.iter().enumerate();
-        let (lane_index, lane) = lanes.find(|(_, lane)| lane.id == name)?;
-        Some((page, lane_index, lane))
-    });
-    let group = match (&executor, lane) {
+    let recorded = past::with_history(&api, move |history| history.life(id)).await;
+    let life = recorded.as_ref().ok().and_then(Option::as_ref);
+    let group = match (&executor, life) {
         (Some(executor), _) => executor.group().to_string(),
-        (None, Some((page, _, lane))) => page.groups[lane.group].name.to_string(),
+        (None, Some(life)) => life.group.to_string(),
         (None, None) => {
             // Executors that are gone are only in the flight record, so report a missing record
             // first.
-            page?;
+            recorded?;
             return Err(Problem::not_found(format!("executor {id} not found")));
         }
     };
@@ -84,27 +75,24 @@ pub(super) async fn one(
     let log = api.handle.log_tail(id).await;
     Ok(Json(Life {
         now: api.handle.now().0,
-        id: name,
+        id: id.to_string(),
         number: api.handle.display_number(id),
         group,
         class: class.map_or_else(|| "gone".to_owned(), |class| variant_name(&class)),
         registered: executor.is_some_and(|executor| executor.is_registered()),
         memory: executor.and_then(|executor| executor.memory().or(executor.grant().memory)),
         disk_percent: executor.and_then(|executor| executor.grant().disk),
-        node: lane.and_then(|(_, _, lane)| Some(lane.node.as_ref()?.to_string())),
-        life: lane.map_or_else(Vec::new, |(page, lane_index, _)| history(page, lane_index)),
-        end: lane.and_then(|(_, _, lane)| lane.end.clone()),
+        node: life.and_then(|life| Some(life.lane.node.as_ref()?.to_string())),
+        life: life.map_or_else(Vec::new, history),
+        end: life.and_then(|life| life.lane.end.clone()),
         waits: api.handle.waits_for(id),
         log,
     }))
 }
 
 /// Returns an executor's history: its timeline marks, merged with its state changes.
-fn history(page: &Page, lane_index: usize) -> Vec<Happening> {
-    let marks = page
-        .marks
-        .iter()
-        .filter(|mark| mark.lane == Some(lane_index));
+fn history(life: &evenkeel_timeline::Life) -> Vec<Happening> {
+    let marks = life.marks.iter();
     let event = |at: Time, message: &str, rule| Happening {
         at: at.0,
         says: message.to_owned(),
@@ -113,7 +101,7 @@ fn history(page: &Page, lane_index: usize) -> Vec<Happening> {
     let marks = marks.map(|mark| event(mark.at, &mark.says, mark.rule));
     let mut events: Vec<Happening> = marks.collect();
     let (mut class, mut registered) = ("", false);
-    for change in &page.lanes[lane_index].changes {
+    for change in &life.lane.changes {
         let mut push_change = |message: &str| events.push(event(change.at, message, None));
         let state = change.state;
         if state.class() != class {

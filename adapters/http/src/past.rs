@@ -2,72 +2,61 @@
 
 use super::{Api, problem::Problem};
 use axum::{extract::State, http::header, response::IntoResponse};
-use evenkeel_runtime::Flight;
-use evenkeel_timeline::{self as page, Page};
-use std::{
-    io,
-    sync::Arc,
-    time::{Duration, Instant},
-};
-use tokio::{sync::Mutex, task::spawn_blocking, time::sleep_until};
+use evenkeel_runtime::{Flight, ReplayError};
+use evenkeel_timeline::{History, Messages};
+use std::{collections::VecDeque, ops::Range, sync::Arc};
+use tokio::{sync::Mutex, task::spawn_blocking};
 
-/// How long a page built from the record is cached. Building one takes about a second when the
-/// record is full.
-const CACHE_TTL: Duration = Duration::from_secs(1);
+/// A history that is fed from memory.
+pub(super) type LiveHistory = History<VecDeque<u8>>;
 
-/// The cached page: when its record was read, when the page was built, and the page itself.
-pub(super) type PageCache = Arc<Mutex<Option<(Instant, Instant, Arc<Page>)>>>;
+/// The history as of the last request for it, with the part of the record that it covers.
+pub(super) type HistoryCache = Arc<Mutex<Option<(Range<u64>, LiveHistory)>>>;
 
 fn read_error(error: impl std::fmt::Display) -> Problem {
     Problem::internal(format!("cannot read the flight record: {error}"))
 }
 
-/// Serializes the most recent part of the flight record with `write`.
-async fn record(
-    api: &Api,
-    write: fn(&Flight, &mut Vec<u8>) -> io::Result<()>,
-) -> Result<Vec<u8>, Problem> {
+async fn flight(api: &Api) -> Result<Flight, Problem> {
     let not_found = || Problem::not_found("this program has no in-memory flight record");
-    let flight = api.handle.flight().await?.ok_or_else(not_found)?;
-    let written = spawn_blocking(move || {
-        let mut record = Vec::new();
-        write(&flight, &mut record).map(|()| record)
+    api.handle.flight().await?.ok_or_else(not_found)
+}
+
+/// Brings a cached history up to date by replaying the steps that are new. It starts over once the
+/// record has dropped its older half, which bounds its size.
+fn catch_up(
+    cached: Option<(Range<u64>, LiveHistory)>,
+    fleet: &str,
+    flight: &Flight,
+) -> Result<LiveHistory, ReplayError> {
+    let mut history = match cached.filter(|(range, _)| range.start == flight.range().start) {
+        Some((range, mut history)) => {
+            flight.write_steps_from(range.end, history.input_mut())?;
+            history
+        }
+        None => {
+            let mut record = VecDeque::new();
+            flight.write_with_messages(&mut record)?;
+            History::new(fleet, record, Messages::Keep)?
+        }
+    };
+    history.read_steps()?;
+    history.input_mut().shrink_to_fit();
+    Ok(history)
+}
+
+/// Calls `read` with the fleet's history up to now.
+pub(super) async fn with_history<T: Send + 'static>(
+    api: &Api,
+    read: impl FnOnce(&LiveHistory) -> T + Send + 'static,
+) -> Result<T, Problem> {
+    let mut cached = api.history.clone().lock_owned().await;
+    let (fleet, flight) = (api.handle.fleet().clone(), flight(api).await?);
+    let result = spawn_blocking(move || {
+        let history = catch_up(cached.take(), &fleet, &flight).map_err(read_error)?;
+        Ok(read(&cached.insert((flight.range(), history)).1))
     });
-    written.await.map_err(read_error)?.map_err(read_error)
-}
-
-/// Returns a page built from a record that was read after `moment`, so that it includes the
-/// termination of any executor that was gone by then.
-pub(super) async fn page_after(api: &Api, moment: Instant) -> Result<Arc<Page>, Problem> {
-    let cached = api
-        .page_cache
-        .lock()
-        .await
-        .as_ref()
-        .map(|entry| (entry.0, entry.1));
-    if let Some((_, built_at)) = cached.filter(|(recorded, _)| *recorded < moment) {
-        sleep_until((built_at + CACHE_TTL).into()).await;
-    }
-    page(api).await
-}
-
-/// Returns a page built from the flight record, cached for up to one second.
-pub(super) async fn page(api: &Api) -> Result<Arc<Page>, Problem> {
-    // Concurrent callers wait on the lock and share the result.
-    let mut cached = api.page_cache.lock().await;
-    if let Some((_, built_at, page)) = &*cached
-        && built_at.elapsed() < CACHE_TTL
-    {
-        return Ok(page.clone());
-    }
-    let recorded = Instant::now();
-    let record = record(api, |flight, out| flight.write_with_messages(out)).await?;
-    let fleet = api.handle.fleet().clone();
-    let built = spawn_blocking(move || page::with_messages(&fleet, &*record)).await;
-    let (page, _) = built.map_err(read_error)?.map_err(read_error)?;
-    let page = Arc::new(page);
-    *cached = Some((recorded, Instant::now(), page.clone()));
-    Ok(page)
+    result.await.map_err(read_error)?
 }
 
 /// Download the most recent part of the flight record, for `evenkeel replay` and `evenkeel report`
@@ -75,8 +64,13 @@ pub(super) async fn page(api: &Api) -> Result<Arc<Page>, Problem> {
     (status = 404, body = Problem, description = "The program has no in-memory flight record"))))]
 pub(super) async fn download(State(api): State<Api>) -> Result<impl IntoResponse, Problem> {
     // Serialize one download at a time, because each one copies the record.
-    let guard = api.page_cache.lock().await;
-    let record = record(&api, |flight, out| flight.write_to(out)).await?;
+    let guard = api.history.lock().await;
+    let flight = flight(&api).await?;
+    let written = spawn_blocking(move || {
+        let mut record = Vec::new();
+        flight.write_to(&mut record).map(|()| record)
+    });
+    let record = written.await.map_err(read_error)?.map_err(read_error)?;
     drop(guard);
     let fleet = api.handle.fleet();
     let name = format!("attachment; filename=\"{fleet}.flight.jsonl\"");
@@ -92,8 +86,7 @@ pub(super) async fn download(State(api): State<Api>) -> Result<impl IntoResponse
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/past", operation_id = "past", responses((status = 200, body = Object),
     (status = 404, body = Problem, description = "The program has no in-memory flight record"))))]
 pub(super) async fn show(State(api): State<Api>) -> Result<impl IntoResponse, Problem> {
-    let page = page(&api).await?;
-    let text = spawn_blocking(move || serde_json::to_string(&*page)).await;
-    let text = text.map_err(read_error)?.map_err(read_error)?;
+    let text = with_history(&api, |history| serde_json::to_string(&history.page()));
+    let text = text.await?.map_err(read_error)?;
     Ok(([(header::CONTENT_TYPE, "application/json")], text))
 }

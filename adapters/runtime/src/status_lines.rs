@@ -128,10 +128,32 @@ pub fn why(group: &GroupView, now: Option<Span>) -> String {
     parts.join(", ")
 }
 
-/// Formats the whole status on one line. If `now` is given, includes the remaining wait times.
+/// The number of groups that a status line has room for.
+pub const MAX_GROUPS_IN_LINE: usize = 20;
+
+/// Formats the status on one line. If `now` is given, includes the remaining wait times.
 pub fn status(status: &Status, queued: &BTreeMap<Group, u64>, now: Option<Span>) -> String {
-    let groups = crate::status::group_views(status, queued);
-    status_line(status.at_target, &groups, now)
+    status_of(status, status.groups.keys(), queued, now)
+}
+
+/// Like [`status`], but lists only these groups, as far as there is room, and counts the others.
+pub fn status_of<'a>(
+    status: &Status,
+    groups: impl Iterator<Item = &'a Group>,
+    queued: &BTreeMap<Group, u64>,
+    now: Option<Span>,
+) -> String {
+    let view = |name: &Group| {
+        let view = GroupView::new(status.groups.get(name)?, queued.get(name).copied());
+        Some((name.clone(), view))
+    };
+    let views: BTreeMap<_, _> = groups.filter_map(view).take(MAX_GROUPS_IN_LINE).collect();
+    let line = status_line(status.at_target, &views, now);
+    match (views.len(), status.groups.len() - views.len()) {
+        (_, 0) => line,
+        (0, all) => format!("{line}{all} groups"),
+        (_, more) => format!("{line}, and {}", pluralize(more as u64, "other group")),
+    }
 }
 
 /// Like [`status`], for the views of the groups.

@@ -60,6 +60,10 @@ impl<T> Bounded<T> {
         self.kept.back().map(|(_, item)| item)
     }
 
+    pub fn iter(&self) -> impl Iterator<Item = &T> {
+        self.kept.iter().map(|(_, item)| item)
+    }
+
     pub fn into_kept(self) -> impl Iterator<Item = T> {
         self.kept.into_iter().map(|(_, item)| item)
     }

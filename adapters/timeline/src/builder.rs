@@ -3,6 +3,7 @@
 use super::{
     bounded::Bounded,
     describe::{self, truncate},
+    history::Life,
     lanes::Lanes,
     marks::{self, PendingMark},
     model::{
@@ -11,7 +12,7 @@ use super::{
     process::ReplayedProcess,
 };
 use evenkeel_core::{
-    Group, Name, Output, Span, Status, Time,
+    ExecutorId, Group, Name, Output, Span, Status, Time,
     config::EngineMode,
     flight::{self, Head, Replay},
     output::Notice,
@@ -63,6 +64,7 @@ const MAX_OUTPUTS: usize = 40;
 
 /// Builds a [`Page`]. Add processes and their steps in chronological order. Faults can be added at
 /// any time.
+#[derive(Clone)]
 pub struct Builder {
     name: String,
     source: Source,
@@ -254,13 +256,11 @@ impl Builder {
     }
 
     fn record_status(&mut self, at: Time, status: &Status) {
-        for name in status.groups.keys() {
+        let (last, removed_group) = (self.last_status.take(), GroupStatus::default());
+        for (name, _, group) in status.changes_since(&last.unwrap_or_default()) {
             let line = || Bounded::new("points of a group's chart", self.limits.points);
-            self.groups.entry(name.clone()).or_insert_with(line);
-        }
-        let removed_group = GroupStatus::default();
-        for (name, line) in &mut self.groups {
-            let group = status.groups.get(name).unwrap_or(&removed_group);
+            let line = self.groups.entry(name.clone()).or_insert_with(line);
+            let group = group.unwrap_or(&removed_group);
             let point = Point {
                 at,
                 target: group.target,
@@ -327,6 +327,13 @@ impl Builder {
             more: step.outputs.len().saturating_sub(MAX_OUTPUTS),
         };
         self.steps.push(at, step);
+    }
+
+    pub(super) fn life(&self, id: ExecutorId) -> Option<Life> {
+        let (group, lane) = self.lanes.get(id)?.clone();
+        let marks = self.marks.iter().filter(|it| it.executor == Some(id));
+        let marks = marks.map(|pending| pending.mark.clone()).collect();
+        Some(Life { group, lane, marks })
     }
 
     /// Returns the finished page.

@@ -89,6 +89,11 @@ impl Lanes {
         self.update(at, step, snapshot, ids.into_iter())
     }
 
+    /// Returns an executor's group and lane.
+    pub fn get(&self, id: ExecutorId) -> Option<&(Group, Lane)> {
+        self.lanes.get(&id)
+    }
+
     /// Records the node on which an executor started.
     pub fn set_node(&mut self, id: ExecutorId, node: Option<&Name>) {
         if let Some((_, lane)) = self.lanes.get_mut(&id) {

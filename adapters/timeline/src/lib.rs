@@ -5,6 +5,7 @@
 mod bounded;
 mod builder;
 mod describe;
+mod history;
 mod lanes;
 mod marks;
 mod model;
@@ -12,14 +13,14 @@ mod process;
 mod write;
 
 pub use builder::{Builder, Limits};
+pub use history::{History, Life, Messages};
 pub use model::{
     Change, End, GroupLine, Kind, Lane, LeftOut, Mark, Names, Page, Point, Process, Request,
     Source, State, Step, Verdict, VerdictKind,
 };
 pub use write::WriteError;
 
-use evenkeel_runtime::{ReplayError, open_record, redacted};
-use serde::{Serialize, de::DeserializeOwned};
+use evenkeel_runtime::ReplayError;
 use std::{
     hash::{DefaultHasher, Hash, Hasher},
     io::BufRead,
@@ -48,9 +49,6 @@ pub const SCRIPTS: [&str; 6] = [
     include_str!("script/page.js"),
 ];
 
-/// The process number of a flight record's only process.
-const FLIGHT_PROCESS: u32 = 1;
-
 /// Builds the page for a flight record. Also returns whether the record is truncated in the middle
 /// of a line.
 ///
@@ -60,55 +58,10 @@ const FLIGHT_PROCESS: u32 = 1;
 /// # Errors
 /// Returns an error if the record cannot be read.
 pub fn of_flight(name: &str, record: impl BufRead) -> Result<(Page, bool), ReplayError> {
-    build_page(name, record, Messages::Omit)
-}
-
-/// Like [`of_flight`], but keeps the record's messages. Only the fleet's owner may see this page.
-///
-/// # Errors
-/// Returns an error if the record cannot be read.
-pub fn with_messages(name: &str, record: impl BufRead) -> Result<(Page, bool), ReplayError> {
-    build_page(name, record, Messages::Keep)
-}
-
-#[derive(Clone, Copy)]
-enum Messages {
-    Omit,
-    Keep,
-}
-
-impl Messages {
-    fn apply<T: Serialize + DeserializeOwned>(self, line: u64, value: T) -> Result<T, ReplayError> {
-        match self {
-            Self::Omit => redacted(&value).map_err(|error| ReplayError::BadLine { line, error }),
-            Self::Keep => Ok(value),
-        }
-    }
-}
-
-fn build_page(
-    name: &str,
-    record: impl BufRead,
-    messages: Messages,
-) -> Result<(Page, bool), ReplayError> {
-    let (head, mut steps) = open_record(record)?;
-    let mut builder = Builder::new(name, Source::Flight, head.fleet.clone());
-    let mut head = Some(messages.apply(1, head)?);
-    while let Some(step) = steps.next() {
-        let (line, step) = step?;
-        let step = messages.apply(line, step)?;
-        if let Some(head) = head.take() {
-            builder.begins(FLIGHT_PROCESS, step.at, head);
-        }
-        if let Some(replay) = builder.replay(FLIGHT_PROCESS) {
-            if let Some(config) = steps.config() {
-                replay.reconfigure(messages.apply(line, config.clone())?);
-            }
-            replay.configure(&messages.apply(line, steps.knobs().clone())?);
-        }
-        builder.record(FLIGHT_PROCESS, step.at, &step);
-    }
-    Ok((builder.finish(), steps.is_truncated()))
+    let mut history = History::new(name, record, Messages::Omit)?;
+    history.read_steps()?;
+    let is_truncated = history.is_truncated();
+    Ok((history.into_page(), is_truncated))
 }
 
 impl Page {

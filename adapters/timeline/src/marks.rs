@@ -13,6 +13,7 @@ use evenkeel_core::{
 };
 
 /// A mark whose time and lane have not been assigned yet.
+#[derive(Clone)]
 pub struct PendingMark {
     pub executor: Option<ExecutorId>,
     pub mark: Mark,

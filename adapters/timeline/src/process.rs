@@ -26,6 +26,7 @@ enum RequestKey {
 }
 
 /// A process whose controller is being replayed.
+#[derive(Clone)]
 pub struct ReplayedProcess {
     number: u32,
     began: Time,

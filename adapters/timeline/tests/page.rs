@@ -167,10 +167,11 @@ impl Recording {
     }
 
     fn page(&self, name: &str) -> Page {
-        let (page, truncated) =
-            page::with_messages(name, self.record().as_bytes()).expect("a record");
-        assert!(!truncated);
-        page
+        let record = self.record();
+        let history = page::History::new(name, record.as_bytes(), page::Messages::Keep);
+        let mut history = history.expect("a record");
+        history.read_steps().expect("complete steps");
+        history.page()
     }
 }
 

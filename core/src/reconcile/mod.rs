@@ -3,13 +3,15 @@
 //!
 //! The snapshot has already determined what is due for individual executors. The reconciler turns
 //! that into notices and actions, and closes the gap between each group's target and its count.
-//! [`plan`] lists the steps. The [`rules`](crate::rules) implement them, except for those that all
+//! [`Planner::run`] lists the steps. The [`rules`](crate::rules) implement them, except for those that all
 //! rules share: `notify` (notices), `write` (deletes, labels and resizes) and `status`.
 
+pub(crate) mod agenda;
 mod notify;
 mod status;
 mod write;
 
+use self::agenda::{Agenda, Visit};
 use crate::{
     config::Config,
     input::{DesiredChange, DesiredGroup, Shutdown},
@@ -17,16 +19,16 @@ use crate::{
     plan::{Decision, Plan, Reason, WakeReason},
     rules::{
         grow::limiter,
-        roll::plan::active_rolls,
+        roll::index::RollIndex,
         service::{plan::Rollout, policy::Policy},
         shrink::plan::DeleteBudget,
     },
-    snapshot::{Executor, GroupState, Snapshot, Tally, first_after},
+    snapshot::{Executor, GroupLookup, GroupState, Snapshot, Tally, first_after},
     types::{ExecutorId, Group, ID_PART_MAX, Revision, Time},
 };
 use im::OrdMap;
 use serde::{Deserialize, Serialize};
-use std::sync::LazyLock;
+use std::{collections::BTreeSet, sync::LazyLock};
 
 /// The engine's desired state. Requests for individual executors (release, kill) are stored in the
 /// snapshot instead.
@@ -109,47 +111,68 @@ impl Desired {
 /// `Plan::wake` does not include the lease's expiry, which the controller tracks separately.
 #[must_use]
 pub fn reconcile(snapshot: &Snapshot, desired: &Desired, config: &Config) -> Plan {
-    plan(snapshot, desired, config, true)
+    if !snapshot.lookup.is_built {
+        let mut indexed = snapshot.clone();
+        indexed.refresh_lookup(config);
+        return reconcile(&indexed, desired, config);
+    }
+    let groups = all_groups(snapshot, desired);
+    let summaries = summarize_groups(snapshot, desired, config, &groups);
+    let mut planner = Planner::new(snapshot, desired, config).run(&groups, &summaries);
+    planner.compute_status();
+    planner.plan
 }
 
-/// Like [`reconcile`], but computes the status only if the plan is settled or `force_status` is set.
+/// A plan for the groups that an [`Agenda`] has selected.
+pub(crate) struct PartialPlan {
+    /// The plan, which has a status only if it is settled or the last one.
+    pub plan: Plan,
+    /// The groups that the plan's status covers, or `None` for all.
+    pub visited: Option<BTreeSet<Group>>,
+}
+
+/// Like [`reconcile`], but visits only the groups that `agenda` selects or that have changed. A
+/// settled plan updates the agenda. The `last` plan of an input always has a status.
 pub(crate) fn plan(
     snapshot: &Snapshot,
     desired: &Desired,
     config: &Config,
-    force_status: bool,
-) -> Plan {
-    let groups = summarize_groups(snapshot, desired, config);
-    let mut planner = Planner::new(snapshot, desired, config, &groups);
-    planner.emit_notices();
-    planner.emit_backoff_notices();
-    // `shutdown: leave` hands the executors over unchanged, so no actions are planned.
-    if desired.shutdown != Some(Shutdown::Leave) {
-        // END-2: cleanup alternates with the other writes for the write window. Otherwise a steady
-        // stream of ended executors could starve them.
-        let (ended, others) = (&snapshot.index.cleanup, &snapshot.index.write);
-        if !snapshot.cleanup_goes_last {
-            planner.plan_writes(ended);
+    agenda: &mut Agenda,
+    last: bool,
+) -> PartialPlan {
+    let changed = snapshot.lookup.unplanned.as_ref().filter(|_| !last);
+    let new_planner = || Planner::new(snapshot, desired, config);
+    let selected = changed.and_then(|changed| agenda.select(&new_planner(), changed));
+    let all = selected.is_none();
+    let mut groups = selected.unwrap_or_else(|| all_groups(snapshot, desired));
+    loop {
+        let summaries = summarize_groups(snapshot, desired, config, &groups);
+        let mut planner = new_planner().run(&groups, &summaries);
+        let is_settled = planner.plan.is_settled();
+        if is_settled && !all {
+            let outdated = agenda.outdated_by(&planner);
+            let missed = Vec::from_iter(outdated.filter(|it| !groups.contains(*it)).cloned());
+            if !missed.is_empty() {
+                groups.extend(missed);
+                continue;
+            }
         }
-        planner.delete_orphans();
-        planner.plan_writes(others);
-        planner.resolve_claim_conflicts();
-        planner.remove_excess();
-        planner.clean_up_claims();
-        planner.roll_out();
-        planner.free_slots_for_probes();
-        planner.create_missing();
-        if snapshot.cleanup_goes_last {
-            planner.plan_writes(ended);
+        if is_settled || last {
+            planner.compute_status();
         }
+        if is_settled {
+            agenda.record(&planner, &groups, all);
+            if let Some((at, reason)) = agenda.next_wake() {
+                planner.wake_at(at, reason);
+            }
+        } else if last {
+            *agenda = Agenda::default();
+        }
+        return PartialPlan {
+            plan: planner.plan,
+            visited: (!all).then_some(groups),
+        };
     }
-    if force_status || planner.plan.is_settled() {
-        planner.compute_status();
-    }
-    let mut plan = planner.plan;
-    let order = |decision: &Decision| action_order(snapshot, decision);
-    plan.decisions.sort_by_cached_key(order);
-    plan
 }
 
 /// The inputs and intermediate results of one reconcile pass. Its methods are the steps.
@@ -157,12 +180,19 @@ pub(crate) struct Planner<'a> {
     pub snapshot: &'a Snapshot,
     pub desired: &'a Desired,
     pub config: &'a Config,
+    /// The groups that this plan visits, ordered by name.
     pub groups: &'a [GroupSummary<'a>],
     pub gate: Gate,
     /// GROW-4: number of writes other than pod creates that may still be started.
     pub slots: u32,
     /// Each group's shortfall by reason, indexed like `groups`.
     shortfalls: Vec<status::Shortfalls>,
+    /// What the steps have found out about each group, indexed like `groups`.
+    pub visits: Vec<Visit>,
+    /// The index of the group that a step is working on.
+    current: Option<usize>,
+    /// Whether the fleet's `max_pending`, its `max_executors` and its IDs are used up.
+    pub exhausted: [bool; 3],
     pub delete_budget: DeleteBudget,
     /// FAIL-1, COST: the reason why the fleet creates no more executors, if any.
     pub stopped: Option<Reason>,
@@ -170,21 +200,19 @@ pub(crate) struct Planner<'a> {
 }
 
 impl<'a> Planner<'a> {
-    fn new(
-        snapshot: &'a Snapshot,
-        desired: &'a Desired,
-        config: &'a Config,
-        groups: &'a [GroupSummary<'a>],
-    ) -> Self {
+    fn new(snapshot: &'a Snapshot, desired: &'a Desired, config: &'a Config) -> Self {
         let in_flight = snapshot.limiter.others_in_flight;
         let mut planner = Self {
             snapshot,
             desired,
             config,
-            groups,
+            groups: &[],
             gate: Gate::new(snapshot),
             slots: config.growing.max_in_flight.saturating_sub(in_flight),
-            shortfalls: vec![status::Shortfalls::default(); groups.len()],
+            shortfalls: Vec::new(),
+            visits: Vec::new(),
+            current: None,
+            exhausted: [false; 3],
             delete_budget: DeleteBudget::default(),
             stopped: snapshot.budget.halted.then_some(Reason::Halted),
             plan: Plan::default(),
@@ -209,21 +237,67 @@ impl<'a> Planner<'a> {
         planner
     }
 
+    /// Runs the steps for `groups`. Those that are gone have no summary.
+    fn run(mut self, groups: &BTreeSet<Group>, summaries: &'a [GroupSummary<'a>]) -> Self {
+        let snapshot = self.snapshot;
+        self.groups = summaries;
+        self.shortfalls = vec![status::Shortfalls::default(); summaries.len()];
+        self.visits = vec![Visit::default(); summaries.len()];
+        self.emit_notices();
+        self.emit_backoff_notices(groups);
+        // `shutdown: leave` hands the executors over unchanged, so no actions are planned.
+        if self.desired.shutdown != Some(Shutdown::Leave) {
+            // END-2: cleanup alternates with the other writes for the write window. Otherwise a
+            // steady stream of ended executors could starve them.
+            let (ended, others) = (&snapshot.index.cleanup, &snapshot.index.write);
+            if !snapshot.cleanup_goes_last {
+                self.plan_writes(ended);
+            }
+            self.delete_orphans();
+            self.plan_writes(others);
+            self.resolve_claim_conflicts();
+            self.remove_excess();
+            self.leave();
+            self.clean_up_claims();
+            self.roll_out();
+            self.free_slots_for_probes();
+            self.create_missing();
+            if snapshot.cleanup_goes_last {
+                self.plan_writes(ended);
+            }
+        }
+        let order = |decision: &Decision| action_order(snapshot, decision);
+        self.plan.decisions.sort_by_cached_key(order);
+        self
+    }
+
+    /// Attributes the following wake-ups to a group. Every step that loops over the groups calls
+    /// this, because later plans skip a group until one of its own wake-ups is due.
+    pub fn enter(&mut self, summary: &GroupSummary<'_>) {
+        self.current = Some(summary.index);
+    }
+
+    /// Attributes the following wake-ups to the fleet.
+    pub fn leave(&mut self) {
+        self.current = None;
+    }
+
     /// Requests a wake-up at `at`, when the plan could change. The earliest request wins.
     pub fn wake_at(&mut self, at: impl Into<Option<Time>>, reason: WakeReason) {
-        if let Some(at) = at.into()
-            && self.plan.wake.is_none_or(|(earliest, _)| at < earliest)
-        {
-            self.plan.wake = Some((at, reason));
+        let Some(at) = at.into() else {
+            return;
+        };
+        let own = self.current.map(|index| &mut self.visits[index].wake);
+        for wake in own.into_iter().chain([&mut self.plan.wake]) {
+            if wake.is_none_or(|(earliest, _)| at < earliest) {
+                *wake = Some((at, reason));
+            }
         }
     }
 
     /// Returns the sum of one counter over all groups.
     pub fn sum(&self, counter: fn(&Tally) -> u32) -> u64 {
-        let groups = self.groups.iter();
-        groups
-            .map(|summary| u64::from(counter(&summary.state.tally)))
-            .sum()
+        self.snapshot.sum(counter)
     }
 
     /// GROW-4: returns whether all writes are paused. If so, also requests a wake-up for the end of
@@ -290,30 +364,37 @@ impl<'a> Planner<'a> {
 /// A group's state and targets at the start of a reconcile pass.
 pub(crate) struct GroupSummary<'a> {
     pub group: &'a Group,
+    /// The group's index in [`Planner::groups`].
+    pub index: usize,
     pub state: &'a GroupState,
+    pub lookup: &'a GroupLookup,
     pub template: u64,
     /// The target that the engine requested, or 0 during a shutdown that removes executors.
     pub requested: u64,
     /// The effective target, which is 0 while the fleet is suspended or the group is in a gang
     /// cooldown.
     pub target: u64,
-    /// ROLL: the executors that are being replaced, each with its replacement once that has been
-    /// created.
-    pub rolls: Vec<(ExecutorId, Option<ExecutorId>)>,
+    /// ROLL: the replacements in progress, of which there are none while the target is 0.
+    pub rolls: &'a RollIndex,
     /// SERVICE: the rollout to the current template, which replaces `rolls` in a service.
     pub rollout: Option<Rollout>,
     pub policy: Policy<'a>,
 }
 
 impl<'a> GroupSummary<'a> {
-    fn new(
-        snapshot: &Snapshot,
+    /// Returns `None` unless the group is desired, has executors, or has recent failures.
+    pub fn new(
+        snapshot: &'a Snapshot,
         desired: &Desired,
         config: &'a Config,
         group: &'a Group,
-        state: &'a GroupState,
-        spec: Option<&DesiredGroup>,
-    ) -> Self {
+    ) -> Option<Self> {
+        let spec = desired.groups.get(group);
+        let state = snapshot.groups.get(group).unwrap_or(&EMPTY_GROUP);
+        if spec.is_none() && state.tally.is_empty() && state.failures == 0 {
+            return None;
+        }
+        let lookup = snapshot.lookup.groups.get(group).unwrap_or(&EMPTY_LOOKUP);
         let shutting_down = matches!(desired.shutdown, Some(Shutdown::Drain | Shutdown::Delete));
         let requested = spec
             .filter(|_| !shutting_down)
@@ -321,22 +402,24 @@ impl<'a> GroupSummary<'a> {
         let requested = requested.min(u64::from(ID_PART_MAX));
         let paused = desired.suspended || state.gang.cooldown_until(snapshot.now).is_some();
         let target = if paused { 0 } else { requested };
-        let rolls = match target > 0 && !state.rolls.is_empty() {
-            true => active_rolls(snapshot, state),
-            false => Vec::new(),
+        let rolls = match target > 0 {
+            true => &lookup.rolls,
+            false => &EMPTY_LOOKUP.rolls,
         };
         let template = spec.map_or(0, |spec| spec.template);
         let policy = config.policy(group);
-        Self {
+        Some(Self {
             group,
+            index: 0,
             state,
+            lookup,
             template,
             rollout: Rollout::of(policy, state, target, template),
             policy,
             requested,
             target,
             rolls,
-        }
+        })
     }
 
     pub fn counting(&self) -> u64 {
@@ -390,34 +473,23 @@ impl<'a> GroupSummary<'a> {
 
 /// The state of a group that is not in the snapshot yet.
 static EMPTY_GROUP: LazyLock<GroupState> = LazyLock::new(GroupState::default);
+static EMPTY_LOOKUP: LazyLock<GroupLookup> = LazyLock::new(GroupLookup::default);
 
-/// Returns a summary of each group that is desired, has executors, or has recent failures, ordered
-/// by name.
+fn all_groups(snapshot: &Snapshot, desired: &Desired) -> BTreeSet<Group> {
+    let groups = snapshot.groups.keys().chain(desired.groups.keys());
+    groups.cloned().collect()
+}
+
+/// Returns the summaries of those groups that have one, ordered by name.
 fn summarize_groups<'a>(
     snapshot: &'a Snapshot,
     desired: &'a Desired,
     config: &'a Config,
+    groups: &'a BTreeSet<Group>,
 ) -> Vec<GroupSummary<'a>> {
-    let summarize =
-        |group, state, spec| GroupSummary::new(snapshot, desired, config, group, state, spec);
-    let mut summaries = Vec::with_capacity(snapshot.groups.len());
-    let mut wanted = 0;
-    for (group, state) in snapshot.groups.iter() {
-        let spec = desired.groups.get(group);
-        wanted += usize::from(spec.is_some());
-        if spec.is_some() || !state.tally.is_empty() || state.failures > 0 {
-            summaries.push(summarize(group, state, spec));
-        }
-    }
-    if wanted < desired.groups.len() {
-        for (group, spec) in &desired.groups {
-            if !snapshot.groups.contains_key(group) {
-                summaries.push(summarize(group, &EMPTY_GROUP, Some(spec)));
-            }
-        }
-        summaries.sort_by_key(|summary| summary.group);
-    }
-    summaries
+    let summarize = |group| GroupSummary::new(snapshot, desired, config, group);
+    let summaries = groups.iter().filter_map(summarize).enumerate();
+    (summaries.map(|(index, summary)| GroupSummary { index, ..summary })).collect()
 }
 
 /// Whether actions may be issued now, and if not, why.

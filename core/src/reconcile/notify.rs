@@ -3,18 +3,10 @@
 use super::Planner;
 use crate::{
     output::{Cause, Notice, Why},
-    snapshot::Lifecycle,
-    types::{ExecutorId, Span, Time},
+    snapshot::{Lifecycle, iter_sparse},
+    types::{Span, Time},
 };
-use im::OrdSet;
 use std::sync::Arc;
-
-/// Iterates over a set that is usually empty. The empty case is skipped because creating an
-/// iterator costs as much as a lookup.
-fn iter_sparse(ids: &OrdSet<ExecutorId>) -> impl Iterator<Item = &ExecutorId> {
-    let iter = (!ids.is_empty()).then(|| ids.iter());
-    iter.into_iter().flatten()
-}
 
 impl Planner<'_> {
     pub(super) fn emit_notices(&mut self) {

@@ -46,6 +46,14 @@ macro_rules! counters {
         }
 
         impl Tally {
+            /// Updates a sum of tallies, one of which has changed from `before` to `now`.
+            pub fn replace(&mut self, before: &Self, now: &Self) {
+                for (class, sum) in self.by_class.iter_mut().enumerate() {
+                    *sum = *sum - before.by_class[class] + now.by_class[class];
+                }
+                $(self.$field = self.$field - before.$field + now.$field;)*
+            }
+
             fn counter_mut(&mut self, counter: Counter) -> &mut u32 {
                 match counter {
                     $(Counter::$counter => &mut self.$field,)*

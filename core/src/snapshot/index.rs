@@ -43,6 +43,13 @@ pub(crate) fn first_after(entries: &OrdSet<(Time, ExecutorId)>, moment: Time) ->
     entries.range(later).next().map(|(at, _)| *at)
 }
 
+/// Iterates over a set that is usually empty. The empty case is skipped because creating an
+/// iterator costs as much as a lookup.
+pub(crate) fn iter_sparse<T: Ord>(ids: &OrdSet<T>) -> impl Iterator<Item = &T> {
+    let iter = (!ids.is_empty()).then(|| ids.iter());
+    iter.into_iter().flatten()
+}
+
 /// The executors of one group that may be removed or replaced, in order of preference.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct RemovalCandidates {
@@ -247,7 +254,8 @@ impl Indices {
 pub(crate) fn set_membership<T: Ord + Clone>(entries: &mut OrdSet<T>, item: T, present: bool) {
     if present {
         entries.insert(item);
-    } else {
+    } else if entries.contains(&item) {
+        // A removal copies shared nodes even if the item is absent.
         entries.remove(&item);
     }
 }

@@ -6,18 +6,21 @@
 //! 1. The [`rules`](crate::rules) react to each input and to each issued plan.
 //! 2. Only the `change` module writes an executor's `record`.
 //! 3. `change` also updates the derived state: the `index`, and the counts for the executor's
-//!    group, node and claims.
+//!    group, node and claims. The `lookup` follows at the end of the update.
 
 mod change;
 mod findings;
 mod groups;
 mod index;
+mod lookup;
 mod recent;
 mod record;
 mod records;
 mod stored;
 
-pub(crate) use self::{findings::*, groups::*, index::*, recent::*, record::*, records::*};
+pub(crate) use self::{
+    findings::*, groups::*, index::*, lookup::*, recent::*, record::*, records::*,
+};
 
 use self::stored::StoredExecutors;
 use crate::{
@@ -46,6 +49,7 @@ use crate::{
 use im::{OrdMap, OrdSet};
 use serde::{Deserialize, Serialize};
 use std::{
+    collections::BTreeSet,
     num::NonZeroU64,
     ops::{Deref, DerefMut},
 };
@@ -77,6 +81,7 @@ pub enum Change<'a> {
 pub struct Snapshot {
     pub(crate) executors: Records<ExecutorId, Executor>,
     pub(crate) state: FleetState,
+    pub(crate) lookup: Lookup,
 }
 
 /// All of a [`Snapshot`] except the executor records. Code that modifies an executor borrows this
@@ -96,7 +101,7 @@ pub struct FleetState {
     #[serde(rename = "executors")]
     stored_executors: StoredExecutors,
     pub(crate) index: Indices,
-    pub(crate) groups: Records<Group, GroupState>,
+    pub(crate) groups: GroupRecords,
     /// Removed groups that the engine once declared. A late pod of such a group is not reported as
     /// an unknown group.
     #[serde(default, rename = "named")]
@@ -225,6 +230,7 @@ impl Snapshot {
     pub fn new(config: &Config, fleet: Name) -> Self {
         let mut snapshot = Self::default();
         snapshot.state.fleet = fleet;
+        snapshot.refresh_lookup(config);
         let limiter = &mut snapshot.limiter;
         limiter.window = limiter.window.min(config.growing.max_in_flight);
         snapshot
@@ -247,17 +253,15 @@ impl Snapshot {
     }
 
     fn update(&mut self, config: &Config, at: Time, change: impl FnOnce(&mut Reducer<'_>)) {
+        self.refresh_lookup(config);
+        let was_synced = self.leadership.synced;
         let mut reducer = self.reducer(config);
         reducer.advance(at);
         change(&mut reducer);
-        reducer.sync_urgency();
-        if config.every_group().any(|it| it.more_memory.is_some()) {
-            reducer.sync_starvation();
+        if reducer.leadership.synced && !was_synced {
+            reducer.groups.touch_all();
         }
-        reducer.sync_active_templates();
-        if config.every_group().any(|group| group.more_memory_for_all) {
-            reducer.sync_min_memory();
-        }
+        reducer.sync_groups();
     }
 
     fn reducer<'a>(&'a mut self, config: &'a Config) -> Reducer<'a> {
@@ -339,30 +343,28 @@ impl Snapshot {
     /// Returns the groups that currently create executors from a fallback template, because the
     /// preferred templates are passed over (NEXT).
     pub fn fallbacks_in_use(&self) -> impl Iterator<Item = (&Group, InUse)> {
-        let groups = self.groups.iter();
+        let groups = self.groups_in(GroupSet::OnFallback);
         groups.filter_map(|(group, state)| Some((group, state.templates.in_use()?)))
     }
 
     /// Returns the groups that have returned to a smaller size, because the cluster had no place for
     /// executors with more memory (MORE).
     pub fn refused_memory(&self) -> impl Iterator<Item = (&Group, &RefusedMemory)> {
-        let groups = self.groups.iter();
+        let groups = self.groups_in(GroupSet::RefusedMemory);
         groups.filter_map(|(group, state)| Some((group, state.memory_sizes.refused.as_ref()?)))
     }
 
     /// Returns the groups that have executors waiting in a scheduling queue, each with the number
     /// of such executors (GROW-6).
     pub fn queued(&self) -> impl Iterator<Item = (&Group, u64)> {
-        let queued = |state: &GroupState| u64::from(state.tally.queued);
-        let groups = self.groups.iter();
-        let groups = groups.map(move |(group, state)| (group, queued(state)));
-        groups.filter(|(_, queued)| *queued > 0)
+        let groups = self.groups_in(GroupSet::Queued);
+        groups.map(|(group, state)| (group, u64::from(state.tally.queued)))
     }
 
     /// Returns the groups that released all their executors because they stayed below their
     /// `minimum`, each with the time of its next attempt (GANG).
     pub fn released_gangs(&self) -> impl Iterator<Item = (&Group, Time)> {
-        let groups = self.groups.iter();
+        let groups = self.groups_in(GroupSet::Gang);
         groups.filter_map(|(group, state)| Some((group, state.gang.cooldown_until(self.now)?)))
     }
 
@@ -416,7 +418,10 @@ impl Snapshot {
                 copy.quota_turn = state.quota_turn;
             });
         }
-        match scan == *self {
+        scan.lookup.is_built = false;
+        scan.refresh_lookup(config);
+        let has_same_lookup = !self.lookup.is_built || scan.lookup.has_same_indices(&self.lookup);
+        match scan == *self && has_same_lookup {
             true => Ok(()),
             false => Err(format!("{self:?}\nbut a full scan gives {scan:?}")),
         }
@@ -461,9 +466,9 @@ impl Snapshot {
         snapshot
     }
 
-    /// GROW-1: returns the executors that count toward the group's target. This scans the fleet.
+    /// GROW-1: returns the executors that count toward the group's target.
     pub(crate) fn current(&self, group: &Group) -> impl Iterator<Item = (&ExecutorId, &Executor)> {
-        (self.executors.iter()).filter(move |(_, it)| it.group == *group && it.counts())
+        self.members(group).filter(|(_, it)| it.counts())
     }
 
     pub(crate) fn group_of(&self, id: ExecutorId) -> Option<&Group> {
@@ -528,6 +533,14 @@ impl FleetState {
         self.groups.remove(group);
     }
 
+    /// Returns the state of each of these groups that exists.
+    pub(crate) fn states_of<'a>(
+        &'a self,
+        groups: &'a BTreeSet<Group>,
+    ) -> impl Iterator<Item = (&'a Group, &'a GroupState)> {
+        (groups.iter()).filter_map(|group| Some((group, self.groups.get(group)?)))
+    }
+
     /// Calls [`Self::refresh_group`] for every group, which removes the groups that are gone.
     pub(crate) fn refresh_groups(&mut self) {
         let groups: Vec<Group> = self.groups.keys().cloned().collect();
@@ -545,6 +558,28 @@ impl FleetState {
 }
 
 impl Reducer<'_> {
+    /// Applies the rules that follow a group's state to the groups that have changed. A change that
+    /// one of these rules makes is seen by the later ones, and by all of them in the next update.
+    fn sync_groups(&mut self) {
+        let config = self.config;
+        self.refresh_lookup(config);
+        let mut groups = std::mem::take(&mut self.lookup.unsynced);
+        if groups.is_empty() {
+            return;
+        }
+        let rules = [
+            Self::sync_urgency,
+            Self::sync_starvation,
+            Self::sync_active_templates,
+            Self::sync_min_memory_if_used,
+        ];
+        for rule in rules {
+            rule(self, &groups);
+            self.refresh_lookup(config);
+            groups.extend(self.lookup.unsynced.iter().cloned());
+        }
+    }
+
     fn apply_input(&mut self, input: &Input) {
         self.view.observe_revision(revision_of(input));
         match input {

@@ -1,8 +1,10 @@
 //! A copy-on-write map for executor and group records, which are shared with earlier snapshots.
 
+use super::GroupState;
+use crate::types::Group;
 use im::{OrdMap, ordmap::DiffItem};
 use serde::{Deserialize, Serialize};
-use std::sync::Arc;
+use std::{ops::Deref, sync::Arc};
 
 /// An ordered map that stores each record in its own `Arc`. Retaining an old snapshot then costs
 /// only the records that have changed since, and not their neighbors in the tree.
@@ -96,6 +98,63 @@ impl<K: Ord + Clone, V: Clone + Default> Records<K, V> {
     /// Returns the record for `key`, inserting a default record if there is none.
     pub fn get_or_new(&mut self, key: &K) -> &mut V {
         Arc::make_mut(self.0.entry(key.clone()).or_default())
+    }
+}
+
+/// The groups' records, with a list of those that were accessed for writing.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct GroupRecords {
+    records: Records<Group, GroupState>,
+    #[serde(skip)]
+    touched: Vec<Group>,
+}
+
+impl PartialEq for GroupRecords {
+    fn eq(&self, other: &Self) -> bool {
+        self.records == other.records
+    }
+}
+
+impl Deref for GroupRecords {
+    type Target = Records<Group, GroupState>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.records
+    }
+}
+
+impl GroupRecords {
+    /// Lists a group as touched, and returns the records for writing.
+    pub fn touch(&mut self, group: &Group) -> &mut Records<Group, GroupState> {
+        if self.touched.last() != Some(group) {
+            self.touched.push(group.clone());
+        }
+        &mut self.records
+    }
+
+    pub fn touch_all(&mut self) {
+        self.touched.extend(self.records.keys().cloned());
+    }
+
+    pub fn take_touched(&mut self) -> Vec<Group> {
+        std::mem::take(&mut self.touched)
+    }
+
+    pub fn get_mut(&mut self, group: &Group) -> Option<&mut GroupState> {
+        self.touch(group).get_mut(group)
+    }
+
+    pub fn get_or_new(&mut self, group: &Group) -> &mut GroupState {
+        self.touch(group).get_or_new(group)
+    }
+
+    pub fn change(&mut self, group: &Group, change: impl FnOnce(&mut GroupState)) {
+        self.touch(group).change(group, change);
+    }
+
+    pub fn remove(&mut self, group: &Group) {
+        self.touch(group).remove(group);
     }
 }
 

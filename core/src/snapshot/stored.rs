@@ -2,7 +2,7 @@
 //!
 //! `#[serde(flatten)]` cannot do this, because it fails to read maps with integer keys.
 
-use super::{FleetState, Snapshot, record::Executor, records::Records};
+use super::{FleetState, Lookup, Snapshot, record::Executor, records::Records};
 use crate::types::ExecutorId;
 use serde::{Deserialize, Serialize};
 
@@ -26,6 +26,14 @@ impl From<Snapshot> for FleetState {
 impl From<FleetState> for Snapshot {
     fn from(mut state: FleetState) -> Self {
         let StoredExecutors(executors) = std::mem::take(&mut state.stored_executors);
-        Self { executors, state }
+        let mut snapshot = Self {
+            executors,
+            state,
+            lookup: Lookup::default(),
+        };
+        // The queries need only indices that are the same under any config.
+        snapshot.refresh_lookup(&crate::defaults::config());
+        snapshot.lookup.is_built = false;
+        snapshot
     }
 }

@@ -30,6 +30,7 @@ pub fn check_all(controller: &Controller, last_input: &Input) -> Result {
     }
     check_settled(controller, snapshot)?;
     snapshot.check_indices(controller.config())?;
+    check_status_is_current(controller)?;
     check_status_is_explained(controller)?;
     check_stable_until_wake(controller)?;
     check_idempotent(controller, last_input)
@@ -44,6 +45,22 @@ fn check_settled(controller: &Controller, snapshot: &Snapshot) -> Result {
     violated(format!(
         "the plan is not settled at {:?}: {plan:?}",
         snapshot.now()
+    ))
+}
+
+/// Checks that the status of the groups that the controller has skipped is still right.
+fn check_status_is_current(controller: &Controller) -> Result {
+    let plan = reconcile(
+        controller.snapshot(),
+        controller.desired(),
+        controller.config(),
+    );
+    let status = controller.status();
+    if plan.groups.iter().eq(&status.groups) {
+        return Ok(());
+    }
+    violated(format!(
+        "the status is {status:?}, but a plan for all groups gives {plan:?}"
     ))
 }
 

@@ -31,6 +31,8 @@ pub struct Lines<W> {
     pending_status: Option<Arc<Status>>,
     /// The last status line without its countdowns, and the time at which it was printed.
     last_status: (String, Option<Span>),
+    /// The status of that line. In a fleet with many groups, a line lists only the changes since.
+    printed_status: Arc<Status>,
     at_target: bool,
     /// Whether the shutdown has begun. From then on, the status is only printed while executors
     /// remain.
@@ -47,6 +49,7 @@ impl<W: Write> Lines<W> {
             in_flight: BTreeMap::new(),
             pending_status: None,
             last_status: (String::new(), None),
+            printed_status: Arc::default(),
             at_target: false,
             stopping: false,
         }
@@ -75,14 +78,21 @@ impl<W: Write> Lines<W> {
             return Ok(());
         };
         // Compare without countdowns, so that the passing of time alone does not print a new line.
-        let groups = super::group_views(self.fleet.as_ref(), &status);
-        let state = messages::status_line(status.at_target, &groups, None);
+        let queued = self.fleet.as_ref().map(Handle::queued).unwrap_or_default();
+        let line = |now| {
+            if status.groups.len() <= messages::MAX_GROUPS_IN_LINE {
+                return messages::status(&status, &queued, now);
+            }
+            let changed = status.changes_since(&self.printed_status);
+            messages::status_of(&status, changed.map(|(group, ..)| group), &queued, now)
+        };
+        let state = line(None);
         if state == self.last_status.0 {
             return Ok(());
         }
-        let text = messages::status_line(status.at_target, &groups, Some(now));
+        let text = line(Some(now));
         self.write_line(Level::INFO, now, &text)?;
-        self.last_status = (state, Some(now));
+        (self.last_status, self.printed_status) = ((state, Some(now)), status);
         Ok(())
     }
 }

@@ -4,6 +4,7 @@ use super::{flight::write_json_line, redact::write_redacted};
 use evenkeel_core::{Controller, flight::Head};
 use std::{
     io::{self, Write},
+    ops::Range,
     sync::Arc,
 };
 
@@ -11,9 +12,12 @@ use std::{
 /// dropped and a new one starts with a copy of the controller's current state.
 pub(crate) struct RecordBuffer {
     /// Size in bytes at which a segment is full.
-    segment_bytes: usize,
+    segment_bytes: u64,
     segments: Flight,
 }
+
+/// The size from which the latest steps are moved into a chunk that copies share.
+const CHUNK_BYTES: usize = 32 << 10;
 
 /// An in-memory copy of the most recent part of a flight record.
 #[derive(Clone)]
@@ -25,15 +29,27 @@ pub struct Flight {
 
 #[derive(Clone)]
 struct Segment {
-    head: Head,
-    /// The steps, as JSON lines.
-    steps: Vec<u8>,
+    head: Arc<Head>,
+    /// The position of the segment's steps among all bytes of steps that the fleet has recorded.
+    range: Range<u64>,
+    /// The steps, as JSON lines. Those in `tail` follow those in `chunks`.
+    chunks: Vec<Arc<[u8]>>,
+    tail: Vec<u8>,
 }
 
 impl Segment {
-    fn new(head: Head) -> Self {
-        let steps = Vec::new();
-        Self { head, steps }
+    fn new(head: Head, position: u64) -> Self {
+        Self {
+            head: Arc::new(head),
+            range: position..position,
+            chunks: Vec::new(),
+            tail: Vec::new(),
+        }
+    }
+
+    fn parts(&self) -> impl Iterator<Item = &[u8]> {
+        let chunks = self.chunks.iter().map(|chunk| &**chunk);
+        chunks.chain([&*self.tail])
     }
 }
 
@@ -41,26 +57,33 @@ impl RecordBuffer {
     /// Creates a buffer of about `max_bytes` whose record begins at the controller's start.
     pub fn new(max_bytes: usize, head: Head) -> Self {
         Self {
-            segment_bytes: max_bytes / 2,
+            segment_bytes: max_bytes as u64 / 2,
             segments: Flight {
                 older: None,
-                newer: Segment::new(head),
+                newer: Segment::new(head, 0),
             },
         }
     }
 
-    /// Appends a serialized step. `controller` must be in its state after that step.
-    pub fn push(&mut self, step: &[u8], controller: &Controller) {
+    /// Appends a serialized step. `controller` must be in its state after that step. Returns whether
+    /// a new segment has begun.
+    pub fn push(&mut self, step: &[u8], controller: &Controller) -> bool {
         let Flight { older, newer } = &mut self.segments;
-        newer.steps.extend_from_slice(step);
-        if newer.steps.len() < self.segment_bytes {
-            return;
+        newer.tail.extend_from_slice(step);
+        newer.range.end += step.len() as u64;
+        if newer.tail.len() >= CHUNK_BYTES {
+            newer.chunks.push(std::mem::take(&mut newer.tail).into());
         }
-        let next = Segment::new(Head {
+        if newer.range.end - newer.range.start < self.segment_bytes {
+            return false;
+        }
+        let head = Head {
             start: Some(Box::new(controller.clone())),
-            ..newer.head.clone()
-        });
+            ..Head::clone(&newer.head)
+        };
+        let next = Segment::new(head, newer.range.end);
         *older = Some(Arc::new(std::mem::replace(newer, next)));
+        true
     }
 
     pub fn flight(&self) -> Flight {
@@ -83,12 +106,32 @@ impl Flight {
     /// Writes the record with its messages, from which the control API shows the fleet's history.
     #[doc(hidden)]
     pub fn write_with_messages(&self, mut writer: impl Write) -> io::Result<()> {
-        let first = self.older.as_deref().unwrap_or(&self.newer);
-        write_json_line(&mut writer, &first.head)?;
-        if let Some(older) = &self.older {
-            writer.write_all(&older.steps)?;
+        write_json_line(&mut writer, &self.first().head)?;
+        self.write_steps_from(0, writer)
+    }
+
+    /// Returns the position of the record's steps among all that the fleet has recorded.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn range(&self) -> Range<u64> {
+        self.first().range.start..self.newer.range.end
+    }
+
+    /// Writes the steps that follow `position`, with their messages.
+    #[doc(hidden)]
+    pub fn write_steps_from(&self, position: u64, mut writer: impl Write) -> io::Result<()> {
+        let mut skipped = position.saturating_sub(self.range().start);
+        let segments = self.older.as_deref().into_iter().chain([&self.newer]);
+        for part in segments.flat_map(Segment::parts) {
+            let start = usize::try_from(skipped).unwrap_or(usize::MAX);
+            writer.write_all(part.get(start..).unwrap_or_default())?;
+            skipped = skipped.saturating_sub(part.len() as u64);
         }
-        writer.write_all(&self.newer.steps)
+        Ok(())
+    }
+
+    fn first(&self) -> &Segment {
+        self.older.as_deref().unwrap_or(&self.newer)
     }
 }
 

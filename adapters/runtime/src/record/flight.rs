@@ -1,6 +1,6 @@
 //! Writes flight records as JSON lines while a fleet runs, and replays them.
 
-use super::{buffer::RecordBuffer, redact::write_redacted};
+use super::{buffer::RecordBuffer, delta::LastStatus, redact::write_redacted};
 use evenkeel_core::{
     Config, Controller, Group, Output, Time,
     config::GroupConfig,
@@ -27,6 +27,7 @@ pub(crate) struct Recorder {
     /// after it.
     config: Option<Config>,
     group_configs: GroupConfigs,
+    last_status: LastStatus,
     /// Reusable buffer for the serialized step.
     step: Vec<u8>,
 }
@@ -40,6 +41,9 @@ struct StepRef<'a> {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[serde(rename = "knobs")]
     group_configs: &'a GroupConfigs,
+    /// If present, the step's status omits the groups that have not changed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    removed_groups: Option<Vec<Group>>,
     at: Time,
     input: &'a Input,
     outputs: &'a [Output],
@@ -59,6 +63,7 @@ impl Recorder {
             buffer: (buffer_bytes > 0).then(|| RecordBuffer::new(buffer_bytes, head)),
             config: None,
             group_configs: GroupConfigs::new(),
+            last_status: LastStatus::default(),
             step: Vec::new(),
         })
     }
@@ -93,16 +98,21 @@ impl Recorder {
     ) -> io::Result<()> {
         self.step.clear();
         let (config, group_configs) = (self.config.take(), std::mem::take(&mut self.group_configs));
+        let (outputs, removed_groups) = self.last_status.shorten(outputs);
         let step = StepRef {
             config: config.as_ref(),
             group_configs: &group_configs,
+            removed_groups,
             at,
             input,
-            outputs,
+            outputs: &outputs,
         };
         write_json_line(&mut self.step, &step)?;
-        if let Some(buffer) = &mut self.buffer {
-            buffer.push(&self.step, controller);
+        if let Some(buffer) = &mut self.buffer
+            && buffer.push(&self.step, controller)
+        {
+            // The record may later begin with the new segment.
+            self.last_status = LastStatus::default();
         }
         let Some(sink) = &mut self.sink else {
             return Ok(());
@@ -227,9 +237,12 @@ impl<R: BufRead> Iterator for Lines<R> {
 
 /// An iterator over the steps of a flight record.
 pub struct Steps<R: BufRead> {
-    lines: std::iter::Peekable<std::iter::Zip<std::ops::RangeFrom<u64>, Lines<R>>>,
+    lines: Lines<R>,
+    /// The number of the line that was read last.
+    line: u64,
+    last_status: LastStatus,
     truncated: bool,
-    config_changes: ConfigChanges,
+    prefix: StepPrefix,
 }
 
 /// Reads a record's header and returns it with an iterator over the steps.
@@ -248,14 +261,21 @@ pub fn open<R: BufRead>(record: R) -> Result<(Head, Steps<R>), ReplayError> {
     }
     let head: Head = serde_json::from_str(&head).map_err(ReplayError::NoRecord)?;
     let steps = Steps {
-        lines: (2..).zip(lines).peekable(),
+        lines,
+        line: 1,
+        last_status: LastStatus::default(),
         truncated: false,
-        config_changes: ConfigChanges::default(),
+        prefix: StepPrefix::default(),
     };
     Ok((head, steps))
 }
 
 impl<R: BufRead> Steps<R> {
+    /// Returns the input, so that the caller can append lines to it. The iteration then continues.
+    pub fn input_mut(&mut self) -> &mut R {
+        &mut self.lines.0
+    }
+
     /// Returns whether the last line is incomplete, for example after a SIGKILL. This is known only
     /// once iteration has reached that line.
     pub fn is_truncated(&self) -> bool {
@@ -265,23 +285,24 @@ impl<R: BufRead> Steps<R> {
     /// Returns the per-group config updates that precede the step last returned. Pass them to
     /// [`Replay::configure`](evenkeel_core::flight::Replay::configure) before replaying that step.
     pub fn knobs(&self) -> &BTreeMap<Group, GroupConfig> {
-        &self.config_changes.group_configs
+        &self.prefix.group_configs
     }
 
     /// Returns the fleet config update that precedes the updates in [`knobs`](Self::knobs), if any.
     /// Pass it to [`Replay::reconfigure`](evenkeel_core::flight::Replay::reconfigure).
     pub fn config(&self) -> Option<&Config> {
-        self.config_changes.config.as_ref()
+        self.prefix.config.as_ref()
     }
 }
 
-/// The optional config updates on a step's line.
+/// The optional fields at the start of a step's line.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct ConfigChanges {
+struct StepPrefix {
     config: Option<Config>,
     #[serde(rename = "knobs")]
     group_configs: GroupConfigs,
+    removed_groups: Option<Vec<Group>>,
 }
 
 impl<R: BufRead> Iterator for Steps<R> {
@@ -289,26 +310,29 @@ impl<R: BufRead> Iterator for Steps<R> {
     type Item = Result<(u64, Entry), ReplayError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let (line, text) = self.lines.next()?;
+        let text = self.lines.next()?;
+        self.line += 1;
+        let line = self.line;
         let text = match text {
             Ok(text) => text,
             Err(error) => return Some(Err(error.into())),
         };
-        let config_prefixes = [r#"{"config":"#, r#"{"knobs":"#];
-        let config_changes = match config_prefixes
-            .iter()
-            .any(|prefix| text.starts_with(prefix))
-        {
+        let starts = [r#"{"config":"#, r#"{"knobs":"#, r#"{"removed_groups":"#];
+        let prefix = match starts.iter().any(|start| text.starts_with(start)) {
             true => serde_json::from_str(&text),
-            false => Ok(ConfigChanges::default()),
+            false => Ok(StepPrefix::default()),
         };
-        let step = config_changes.and_then(|config_changes| {
-            self.config_changes = config_changes;
-            serde_json::from_str(&text)
+        let step = prefix.and_then(|prefix| {
+            self.prefix = prefix;
+            serde_json::from_str::<Entry>(&text)
         });
         match step {
-            Ok(step) => Some(Ok((line, step))),
-            Err(error) if error.is_eof() && self.lines.peek().is_none() => {
+            Ok(mut step) => {
+                let removed = self.prefix.removed_groups.as_deref();
+                self.last_status.restore(&mut step.outputs, removed);
+                Some(Ok((line, step)))
+            }
+            Err(error) if error.is_eof() && self.lines.0.fill_buf().is_ok_and(<[u8]>::is_empty) => {
                 self.truncated = true;
                 None
             }

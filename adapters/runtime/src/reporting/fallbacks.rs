@@ -15,10 +15,6 @@ pub(super) struct FallbackReporter {
 impl FallbackReporter {
     /// Returns diagnostics for the changes since the last call.
     pub fn changes(&mut self, controller: &Controller) -> Vec<Diagnostic> {
-        let mut groups = controller.config().every_group();
-        if groups.all(|group| group.fallbacks.is_empty() && group.minimum.is_none()) {
-            return Vec::new();
-        }
         let (snapshot, mut diagnostics) = (controller.snapshot(), Vec::new());
         let to_owned = |(group, in_use): (&Group, InUse)| (group.clone(), in_use);
         let fallbacks: BTreeMap<_, _> = snapshot.fallbacks_in_use().map(to_owned).collect();

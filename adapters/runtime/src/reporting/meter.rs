@@ -118,21 +118,11 @@ impl Meter {
         gauge!("evenkeel_at_target", self.labels(&[])).set(if status.at_target { 1 } else { 0 });
         gauge!("evenkeel_findings", self.labels(&[])).set(float(status.findings.len() as u64));
         let empty = GroupStatus::default();
-        let removed = self.last.groups.keys();
-        let removed = removed.filter(|group| !status.groups.contains_key(*group));
-        for (group, current) in status
-            .groups
-            .iter()
-            .chain(removed.map(|group| (group, &empty)))
-        {
-            let previous = match self.last.groups.get(group) {
-                Some(previous) if previous == current => continue,
-                Some(previous) => previous,
-                None => {
-                    self.add_group(group);
-                    &empty
-                }
-            };
+        for (group, previous, current) in status.changes_since(&self.last) {
+            if previous.is_none() {
+                self.add_group(group);
+            }
+            let (previous, current) = (previous.unwrap_or(&empty), current.unwrap_or(&empty));
             let group = ("group", &**group);
             for (name, value) in [
                 ("evenkeel_executors_desired", current.target),

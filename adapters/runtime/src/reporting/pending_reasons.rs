@@ -272,10 +272,14 @@ impl PendingReasons {
         }
     }
 
+    /// Forgets the failures of removed groups.
+    pub fn retain_groups(&self, status: &Status) {
+        lock(&self.state).blocks.retain_groups(status);
+    }
+
     /// Clears the recorded rejections and failures of groups that have reached their target.
     pub fn clear_converged_groups(&self, status: &Status) {
         let mut state = lock(&self.state);
-        state.blocks.retain_groups(status);
         if state.refused.is_empty() && state.failed.is_empty() && state.short_lived.is_empty() {
             return;
         }

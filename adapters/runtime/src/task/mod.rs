@@ -229,6 +229,7 @@ impl Task {
         };
         Arc::make_mut(requests).retain_groups(is_kept);
         self.diagnostics.retain_groups(is_kept);
+        self.pending_reasons.retain_groups(status);
     }
 
     /// Handles a finished background task and returns the resulting controller input, if any.
@@ -602,7 +603,8 @@ impl Task {
             }
             Output::Status(status) => {
                 let before = self.status.get();
-                self.needs_group_cleanup |= !status.groups.keys().eq(before.groups.keys());
+                let mut changes = status.changes_since(&before);
+                self.needs_group_cleanup |= changes.any(|(_, old, new)| old.and(new).is_none());
                 self.pending_reasons.clear_converged_groups(&status);
                 self.pending_reasons
                     .update_queued(self.controller.snapshot());

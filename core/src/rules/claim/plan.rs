@@ -105,7 +105,7 @@ impl Planner<'_> {
     /// no longer match their group's config, belong to a removed group or cannot be reused, and all
     /// claims at shutdown.
     pub(crate) fn clean_up_claims(&mut self) {
-        let (config, desired, groups) = (self.config, self.desired, self.groups);
+        let (config, desired, snapshot) = (self.config, self.desired, self.snapshot);
         let claims = &self.snapshot.claims;
         if claims.all.is_empty() || !self.gate.is_open() || self.check_paused() {
             return;
@@ -116,7 +116,7 @@ impl Planner<'_> {
             claims.filter(|_| !shutting_down && desired.groups.contains_key(group))
         };
         let full = |group: &Group| {
-            let summary = groups.iter().find(|summary| summary.group == group);
+            let summary = GroupSummary::new(snapshot, desired, config, group);
             summary.is_none_or(|summary| summary.counting() >= summary.surge_target())
         };
         for name in &claims.busy {

@@ -5,7 +5,7 @@ use crate::{
     controller::Controller,
     input::DesiredChange,
     plan::WakeReason,
-    snapshot::{EngineState, Executor, GroupState, Lifecycle, Snapshot, Tally},
+    snapshot::{EngineState, Executor, GroupSet, Lifecycle, Snapshot, Tally},
     types::{Group, Time},
 };
 use serde::{Deserialize, Serialize};
@@ -97,9 +97,8 @@ impl Snapshot {
     }
 
     /// Returns the sum of one counter over all groups.
-    fn sum(&self, counter: fn(&Tally) -> u32) -> u64 {
-        let groups = self.groups.values();
-        groups.map(|state| u64::from(counter(&state.tally))).sum()
+    pub(crate) fn sum(&self, counter: fn(&Tally) -> u32) -> u64 {
+        counter(&self.lookup.total).into()
     }
 
     /// Starts or resets the idle timer. A starting executor keeps the fleet from being idle, unless
@@ -110,12 +109,9 @@ impl Snapshot {
             return;
         }
         let fleet_active = self.desired_known && !self.suspended && self.shutdown.is_none();
-        let wanted = |state: &GroupState| state.target() > 0;
-        let is_starting =
-            |state: &GroupState| wanted(state) && state.tally.idle == 0 && state.tally.counting > 0;
         let waited_for = match self.sum(|tally| tally.idle) {
-            0 => self.groups.values().any(wanted),
-            _ => self.groups.values().any(is_starting),
+            0 => self.has_group_in(GroupSet::Wanted),
+            _ => self.has_group_in(GroupSet::NoneIdle),
         };
         let is_idle = fleet_active && self.sum(|tally| tally.busy) == 0 && !waited_for;
         self.idle_state.since = is_idle.then(|| self.idle_state.since.unwrap_or(self.now));

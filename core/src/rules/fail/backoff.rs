@@ -12,6 +12,7 @@ use crate::{
 };
 use im::Vector;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// Minimum number of replacements that the rate limit allows per `backoff_first`.
 const MIN_REPLACEMENTS: u64 = 10;
@@ -204,8 +205,8 @@ impl Startup {
 
 impl Planner<'_> {
     /// FAIL-2: notifies the engine of each group's next probe time, and of the end of a backoff.
-    pub(crate) fn emit_backoff_notices(&mut self) {
-        for (group, state) in self.snapshot.groups.iter() {
+    pub(crate) fn emit_backoff_notices(&mut self, groups: &BTreeSet<Group>) {
+        for (group, state) in self.snapshot.states_of(groups) {
             let until = match &state.startup.backoff {
                 // The time of the next probe is unknown until the current probe ends.
                 Some(backoff) if backoff.probe.is_some() => continue,

@@ -7,7 +7,7 @@ use crate::{
     output::Cause,
     plan::Reason,
     rules::grow::{limiter::INITIAL_RETRY_DELAY, rejected},
-    snapshot::{GroupState, Reducer, Scope, Sent, Snapshot, Write, keys_where},
+    snapshot::{GroupSet, GroupState, Reducer, Scope, Sent, Snapshot, Write, keys_where},
     types::{ActionId, ExecutorId, Group, Span, Time},
 };
 use serde::{Deserialize, Serialize};
@@ -221,9 +221,9 @@ impl Snapshot {
     pub(crate) fn oldest_refused(&self, group: &Group, time: Time) -> Option<ExecutorId> {
         let retrying = self.groups.get(group)?.tally.create_retrying as usize;
         // Refused creates are among the newest executors, so this search ends early.
-        let newest_first = self.executors.iter().rev();
+        let newest_first = self.members(group).rev();
         let waiting = newest_first
-            .filter(|(_, it)| it.create_retry_at().is_some() && it.group == *group)
+            .filter(|(_, it)| it.create_retry_at().is_some())
             .take(retrying)
             .filter(|(_, it)| matches!(it.write.failed_create(), Some((at, false)) if at > time));
         waiting.map(|(id, _)| *id).min()
@@ -250,8 +250,10 @@ impl Reducer<'_> {
         let own = executor.group.clone();
         self.end_quota_hold(&own);
         if self.groups.len() > 1 {
-            let is_slowed = |name: &Group, it: &GroupState| it.slow_start.is_some() && *name != own;
-            for group in keys_where(self.groups.iter(), is_slowed) {
+            let config = self.config;
+            self.refresh_lookup(config);
+            let slowed = self.groups_in(GroupSet::Slowed);
+            for group in keys_where(slowed, |name, _| *name != own) {
                 self.end_quota_hold(&group);
             }
         }

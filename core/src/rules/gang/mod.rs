@@ -6,7 +6,7 @@ use crate::{
     input::{GroupCheckpoint, Shutdown},
     plan::WakeReason,
     reconcile::{GroupSummary, Planner},
-    snapshot::{GroupState, Reducer},
+    snapshot::{GroupSet, GroupState, Reducer, keys_where},
     types::{Group, Moment, Span, Time, mix},
 };
 use serde::{Deserialize, Serialize};
@@ -95,13 +95,10 @@ impl Reducer<'_> {
     /// throughout that interval. Changes that cancel out within one instant are therefore not seen,
     /// so the order of simultaneous events does not matter.
     pub(crate) fn advance_gangs(&mut self, before: Time) {
+        let config = self.config;
+        self.refresh_lookup(config);
+        let no_gangs = !self.has_group_in(GroupSet::Gang);
         // Restored timers stay unchanged until the engine has sent its desired state.
-        let mut groups = self.config.every_group();
-        let no_gangs = groups.all(|group| group.minimum.is_none())
-            && self
-                .groups
-                .values()
-                .all(|state| state.gang == Gang::default());
         // LIVE-4: `shutdown: leave` hands the executors to the next incarnation unchanged.
         if no_gangs || !self.desired_known || self.shutdown == Some(Shutdown::Leave) {
             return;
@@ -113,10 +110,9 @@ impl Reducer<'_> {
             .spent_out_at(self.config)
             .is_some_and(|at| at <= self.now);
         let can_create = !self.budget.halted && !budget_exhausted;
-        let groups: Vec<Group> = self.groups.keys().cloned().collect();
-        for group in groups {
+        for group in keys_where(self.groups_in(GroupSet::Gang), |_, _| true) {
             if self.advance_gang(before, &group, fleet_active, can_create) {
-                for id in self.ids_where(|executor| executor.group == group) {
+                for id in self.member_ids(&group) {
                     self.sync_lifecycle(id);
                 }
             }

@@ -45,6 +45,27 @@ impl GroupState {
     }
 }
 
+impl GroupSummary<'_> {
+    /// Returns whether the group is wanted, and has neither a pod nor a create in flight.
+    pub(crate) fn lacks_first_create(&self) -> bool {
+        self.target > 0 && self.state.pods() == 0 && self.state.tally.create_in_flight == 0
+    }
+
+    /// Returns until when other groups wait for the response to this group's first create.
+    pub(crate) fn first_turn_end(&self) -> Option<Time> {
+        let state = self.state;
+        let is_first = self.target > 0 && state.pods() == 0 && state.tally.create_in_flight > 0;
+        let is_preferred = is_first && state.single_create_reason().is_none();
+        Some(
+            state
+                .quota_turn
+                .created_at
+                .filter(|_| is_preferred)?
+                .after(TURN),
+        )
+    }
+}
+
 /// A group whose create goes before the growth of other groups.
 pub(super) struct Claimant {
     pods: u64,

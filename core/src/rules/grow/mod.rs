@@ -94,9 +94,7 @@ impl Reducer<'_> {
             });
         }
         let has_rivals = self.groups.len() > 1;
-        let snapshot = &mut *self.snapshot;
-        let counts = |id: &ExecutorId| snapshot.executors.matches(id, Executor::counts);
-        let Some(state) = snapshot.state.groups.get_mut(group) else {
+        let Some(state) = self.groups.get_mut(group) else {
             return;
         };
         if action.is_some() {
@@ -110,12 +108,12 @@ impl Reducer<'_> {
                 .startup
                 .on_create_issued(&config.failing, now, id, is_new);
         }
-        if decision.why == Why::Roll {
-            state.assign_replacement(id, counts);
-        }
         if is_new {
             state.reserved_slots = state.reserved_slots.saturating_sub(1);
             state.record_template_probe(config.group(group), id, template);
+        }
+        if decision.why == Why::Roll {
+            self.assign_replacement(group, id);
         }
     }
 

@@ -2,10 +2,10 @@
 //! capacity fairly among groups.
 
 use crate::{
-    config::{FailureConfig, Ramp},
+    config::{Config, FailureConfig, Ramp},
     output::{Action, Why},
     plan::{Decision, Reason, WakeReason},
-    reconcile::{GroupSummary, Planner},
+    reconcile::{GroupSummary, Planner, agenda::Growth},
     rules::{claim::plan::ClaimSupply, fail::backoff::Backoff},
     snapshot::{Executor, Tally, Write},
     types::{ExecutorId, Group, ID_PART_MAX, Time},
@@ -73,7 +73,15 @@ impl<'a> Planner<'a> {
         let (snapshot, groups) = (self.snapshot, self.groups);
         let mut demands = Vec::new();
         for (index, summary) in groups.iter().enumerate() {
+            self.enter(summary);
             demands.extend(self.demand_of(index, summary));
+        }
+        self.leave();
+        for demand in &demands {
+            self.visits[demand.index].growth = match demand.is_plain(self.config) {
+                true => Growth::Plain,
+                false => Growth::Limited,
+            };
         }
         if demands.is_empty() {
             return;
@@ -87,6 +95,7 @@ impl<'a> Planner<'a> {
         let (unlimited, unlimited_capacity) =
             allocate_ignoring_claims(&demands, last_group, &capacity);
         self.plan.dealt = allocate_round_robin(&mut demands, last_group, &mut capacity);
+        self.exhausted = [capacity.pending, capacity.executors, capacity.ids].map(|it| it == 0);
         let (mut next, mut created_claims) = (snapshot.next_sequence, 0);
         for mut demand in demands {
             let index = demand.index;
@@ -241,7 +250,6 @@ impl<'a> Planner<'a> {
             return None;
         }
         let max_pending = group_config.max_pending.unwrap_or(u64::MAX);
-        let surge = summary.rolls.iter().filter(|(_, new)| new.is_none());
         let (batch_capacity, batch_next) = state.batch_capacity(config, now);
         // SERVICE: one template's refused create must not take the only turn from the other's.
         let is_restoring = summary
@@ -268,7 +276,7 @@ impl<'a> Planner<'a> {
             sendable: u32::MAX,
             batch_next,
             limit_reason: limit_reason.unwrap_or(Reason::Ramp),
-            surge: surge.count() as u64,
+            surge: summary.rolls.unassigned.len() as u64,
             probing: backoff.map(|backoff| Probing::new(backoff, &config.failing, now)),
             supply: None,
         })
@@ -324,6 +332,10 @@ impl<'a> Planner<'a> {
         let hold = summary.state.active_hold(self.gate.now);
         let by_gate = self.gate.blocking_reason();
         let stopped = by_gate.or(self.stopped.map(|reason| (reason, None)));
+        // The group competes for creates, or has a block of its own.
+        if stopped.is_none() {
+            self.visits[index].growth = Growth::Limited;
+        }
         let stopped = stopped.or(hold.map(|hold| (hold.reason.reason(), Some(hold.until))));
         // SEE-4: if deletes fail too, every further create would leak another pod.
         let stopped = stopped.or_else(|| {
@@ -341,8 +353,20 @@ impl<'a> Planner<'a> {
         stopped.is_some()
     }
 
+    /// Returns an upper bound on the number of new executors in this plan.
+    pub(crate) fn max_creates(&self) -> u64 {
+        let capacity = self.capacity_without(0, 0);
+        (capacity.pending.min(capacity.executors).min(capacity.ids)).min(capacity.window.into())
+    }
+
     /// Returns the fleet-wide capacity for new creates.
     fn fleet_capacity(&self) -> Capacity {
+        let reserved = self.groups.iter().map(reserved_until_terminated).sum();
+        self.capacity_without(reserved, self.count_released_pending())
+    }
+
+    /// Returns the capacity that remains beside `reserved` slots and `released` pending executors.
+    fn capacity_without(&self, reserved: u64, released: u64) -> Capacity {
         let (snapshot, growing) = (self.snapshot, &self.config.growing);
         let pending = growing.max_pending.unwrap_or(u64::MAX);
         let executors = growing.max_executors.unwrap_or(u64::MAX);
@@ -350,9 +374,8 @@ impl<'a> Planner<'a> {
             Ramp::Governed => snapshot.limiter.window,
             Ramp::Fixed { .. } => growing.max_in_flight,
         };
-        let reserved: u64 = self.groups.iter().map(reserved_until_terminated).sum();
         let existing = self.sum(|tally| tally.counting + tally.stopping);
-        let used = self.fleet_pending() + self.count_released_pending();
+        let used = self.fleet_pending() + released;
         Capacity {
             window: window.saturating_sub(snapshot.limiter.creates_in_flight),
             pending: pending.saturating_sub(used + reserved),
@@ -396,8 +419,8 @@ impl<'a> Planner<'a> {
             let Some(executor) = snapshot.executors.get(id) else {
                 continue;
             };
-            let mut demands = demands.iter_mut();
-            let demand = demands.find(|demand| *demand.summary.group == executor.group);
+            let position = demands.binary_search_by_key(&&executor.group, |it| it.summary.group);
+            let demand = position.ok().map(|position| &mut demands[position]);
             let Some(demand) = demand.filter(|_| !unwanted.contains(id)) else {
                 continue;
             };
@@ -447,6 +470,16 @@ fn reserved_until_terminated(summary: &GroupSummary<'_>) -> u64 {
 }
 
 impl Demand<'_> {
+    /// Returns whether only the fleet's capacity and the other groups limit this group's next create.
+    fn is_plain(&self, config: &Config) -> bool {
+        self.can_defer()
+            && self.summary.state.tally.create_retrying == 0
+            && self.summary.state.create_limit().is_none()
+            && self.batch_next.is_none()
+            && self.pending_capacity > 0
+            && config.group(self.summary.group).claims.is_none()
+    }
+
     /// Returns whether the group's new executors are plain growth, and no probes or rollouts.
     fn can_defer(&self) -> bool {
         self.probing.is_none() && self.surge == 0 && self.reserved == 0 && !self.probes_template

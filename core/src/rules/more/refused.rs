@@ -120,8 +120,8 @@ impl<S: Scope> Reducer<'_, S> {
 impl Reducer<'_> {
     /// Updates how long larger executors wait for a node, in each group that has lost its last
     /// scheduled executor or has one again.
-    pub(crate) fn sync_starvation(&mut self) {
-        let changed = keys_where(self.groups.iter(), |group, state| {
+    pub(crate) fn sync_starvation(&mut self, groups: &BTreeSet<Group>) {
+        let changed = keys_where(self.states_of(groups), |group, state| {
             let (config, tally) = (self.config.group(group), &state.tally);
             let is_starved = config.more_memory.and(config.more_memory_timeout).is_some()
                 && tally.unscheduled > 0
@@ -129,6 +129,9 @@ impl Reducer<'_> {
                     >= tally.counting;
             is_starved != state.memory_sizes.is_starved
         });
+        if changed.is_empty() || !self.config.every_group().any(|it| it.more_memory.is_some()) {
+            return;
+        }
         for group in changed {
             self.groups.change(&group, |state| {
                 state.memory_sizes.is_starved = !state.memory_sizes.is_starved;

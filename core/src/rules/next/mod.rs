@@ -20,6 +20,7 @@ use crate::{
     types::{ExecutorId, Group, Moment, Span, Time},
 };
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// Number of consecutive waves of disruptions after which a template is passed over.
 const MAX_DISRUPTION_WAVES: u32 = 2;
@@ -271,12 +272,8 @@ impl Reducer<'_> {
     }
 
     /// Updates how long executors wait for a node, in each group whose need has changed.
-    pub(crate) fn sync_urgency(&mut self) {
-        let mut groups = self.config.every_group();
-        if groups.all(|group| group.fallbacks_urgent_after.is_none()) {
-            return;
-        }
-        let changed = self.groups.iter().filter_map(|(group, state)| {
+    pub(crate) fn sync_urgency(&mut self, groups: &BTreeSet<Group>) {
+        let changed = self.states_of(groups).filter_map(|(group, state)| {
             let (templates, config) = (&state.templates, self.config.group(group));
             let now = (
                 state.needs_executor_urgently(config),
@@ -284,7 +281,12 @@ impl Reducer<'_> {
             );
             (now != (templates.is_urgent, templates.has_alternative)).then(|| (group.clone(), now))
         });
-        for (group, now) in changed.collect::<Vec<_>>() {
+        let changed: Vec<_> = changed.collect();
+        let mut configs = self.config.every_group();
+        if changed.is_empty() || configs.all(|group| group.fallbacks_urgent_after.is_none()) {
+            return;
+        }
+        for (group, now) in changed {
             self.groups.change(&group, |state| {
                 (state.templates.is_urgent, state.templates.has_alternative) = now;
             });
@@ -294,11 +296,7 @@ impl Reducer<'_> {
 
     /// Compares executors with the template in use again, in each group where that template has
     /// changed.
-    pub(crate) fn sync_active_templates(&mut self) {
-        let mut groups = self.config.every_group();
-        if groups.all(|group| group.fallbacks.is_empty()) {
-            return;
-        }
+    pub(crate) fn sync_active_templates(&mut self, groups: &BTreeSet<Group>) {
         let synced = self.leadership.synced;
         let differs = |group: &Group, state: &GroupState| {
             let (templates, fallbacks) =
@@ -307,7 +305,7 @@ impl Reducer<'_> {
             fallbacks > 0
                 && (needs_recovery || templates.applied_index != templates.active_index(fallbacks))
         };
-        for group in keys_where(self.groups.iter(), differs) {
+        for group in keys_where(self.states_of(groups), differs) {
             if synced {
                 self.recover_active_template(&group);
             }

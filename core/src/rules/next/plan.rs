@@ -23,9 +23,9 @@ impl<'a> Planner<'a> {
         let probe = probe.filter(|(due, _)| *due <= self.gate.now);
         // ROLL: the replacement in a periodic rollout must not be a probe, because it would then
         // have to wait for that template.
-        let awaiting_replacement = summary.rolls.iter().filter(|(_, new)| new.is_none());
+        let awaiting_replacement = summary.rolls.unassigned.iter();
         let mut awaiting_replacement =
-            awaiting_replacement.filter_map(|(old, _)| self.snapshot.executors.get(old));
+            awaiting_replacement.filter_map(|old| self.snapshot.executors.get(old));
         let probe = probe.filter(|_| {
             awaiting_replacement
                 .all(|old| old.template_status.replace_when_possible || old.outdated)
@@ -65,6 +65,7 @@ impl<'a> Planner<'a> {
         }
         let groups = self.groups.iter();
         for summary in groups.filter(|summary| summary.target > 0) {
+            self.enter(summary);
             let Some((id, executor)) = self.find_probe_blocker(summary) else {
                 continue;
             };

@@ -1,8 +1,10 @@
 //! ROLL: replaces executors periodically or after a template change, and tracks which of them are
 //! outdated and which are available.
 
+pub(crate) mod index;
 pub(crate) mod plan;
 
+use self::index::RollIndex;
 use crate::{
     config::{Config, EngineMode, Roll},
     output::{Cause, Why},
@@ -86,16 +88,6 @@ impl Executor {
 }
 
 impl GroupState {
-    /// ROLL: assigns the newly created executor to the first executor that is still waiting for a
-    /// replacement.
-    pub fn assign_replacement(&mut self, new: ExecutorId, counts: impl Fn(&ExecutorId) -> bool) {
-        let mut rolls = self.rolls.iter();
-        let waiting = rolls.find(|(old, new)| counts(old) && !new.as_ref().is_some_and(&counts));
-        if let Some(old) = waiting.map(|(old, _)| *old) {
-            self.rolls.insert(old, Some(new));
-        }
-    }
-
     /// ROLL: returns whether the group has executors to replace, or has yet to recover from the last
     /// replacement. `rolling` is the number of replacements in progress.
     pub fn is_rolling_out(&self, roll: &Roll, rolling: u64) -> bool {
@@ -127,10 +119,25 @@ impl GroupState {
 }
 
 impl Reducer<'_> {
+    /// Returns the group's index, with all changes so far.
+    fn roll_index(&mut self, group: &Group) -> Option<&RollIndex> {
+        self.snapshot.refresh_lookup(self.config);
+        Some(&self.lookup.groups.get(group)?.rolls)
+    }
+
+    /// ROLL: assigns the newly created executor to the first executor that is still waiting for a
+    /// replacement.
+    pub(crate) fn assign_replacement(&mut self, group: &Group, new: ExecutorId) {
+        let index = self.roll_index(group);
+        if let Some(old) = index.and_then(|index| index.unassigned.get_min().copied()) {
+            self.groups.get_or_new(group).rolls.insert(old, Some(new));
+        }
+    }
+
     /// ROLL, NEXT: compares each of the group's executors with the group's current templates and
     /// with the one in use.
     pub(crate) fn compare_templates(&mut self, group: &Group) {
-        for id in self.ids_where(|executor| executor.group == *group) {
+        for id in self.member_ids(group) {
             let is_current_again = self.change(id, |reducer, executor| {
                 let before = executor.outdated;
                 reducer.compare_template(executor);
@@ -151,14 +158,14 @@ impl Reducer<'_> {
     /// advances.
     pub(crate) fn on_rollout_issued(&mut self, group: &Group, olds: &[ExecutorId]) {
         let (now, every) = (self.now, self.config.group(group).roll.every);
-        let snapshot = &mut *self.snapshot;
-        let counts = |id: &ExecutorId| snapshot.executors.matches(id, Executor::counts);
-        let Some(state) = snapshot.state.groups.get_mut(group) else {
+        let ended = self.roll_index(group).map(|index| index.ended.clone());
+        let Some(state) = self.groups.get_mut(group) else {
             return;
         };
-        let rolls = state.rolls.iter().filter(|(id, _)| counts(id));
-        let rolls = rolls.map(|(id, new)| (*id, *new));
-        state.rolls = rolls.chain(olds.iter().map(|id| (*id, None))).collect();
+        for id in ended.iter().flatten() {
+            state.rolls.remove(id);
+        }
+        state.rolls.extend(olds.iter().map(|id| (*id, None)));
         if !olds.is_empty() {
             state.rollout_progress_at = now;
             if u64::from(state.tally.available()) >= state.target() {
@@ -174,11 +181,12 @@ impl Reducer<'_> {
     /// starting from a busy outdated executor to an idle one.
     pub(crate) fn replace_idle_first(&mut self, id: ExecutorId) -> Option<()> {
         let group = self.group_of(id)?.clone();
-        let state = self.groups.get(&group)?;
-        let (rolls, candidates) = (&state.rolls, &state.candidates);
-        if rolls.is_empty() || !self.config.group(&group).roll.on_change {
+        if self.groups.get(&group)?.rolls.is_empty() || !self.config.group(&group).roll.on_change {
             return None;
         }
+        let index = self.roll_index(&group)?.clone();
+        let state = self.groups.get(&group)?;
+        let (rolls, candidates) = (&state.rolls, &state.candidates);
         let is_idle =
             |id: &ExecutorId| (self.executors).matches(id, |it| it.is_replaced_first(self.config));
         // An executor that does not serve keeps its turn, because it holds up the whole rollout.
@@ -188,10 +196,10 @@ impl Reducer<'_> {
                 && !is_idle(id)
         };
         let can_go = |id: &ExecutorId| {
-            let mut rolls = rolls.iter();
             candidates.outdated.contains(id)
                 && is_idle(id)
-                && !rolls.any(|(old, new)| old == id || *new == Some(*id))
+                && !rolls.contains_key(id)
+                && index.replaced_by(*id).next().is_none()
         };
         let (busy, idle) = if can_go(&id) {
             (rolls.keys().copied().find(can_wait)?, id)

@@ -5,8 +5,8 @@ use crate::{
     config::{Roll, RollPolicy},
     plan::{Reason, WakeReason},
     reconcile::{GroupSummary, Planner},
-    snapshot::{Executor, Extra, GroupState, Snapshot},
-    types::{ExecutorId, Group, Moment},
+    snapshot::{Executor, Extra, Snapshot},
+    types::{ExecutorId, Moment},
 };
 use std::{cmp::Reverse, collections::BTreeSet};
 
@@ -49,6 +49,7 @@ impl Planner<'_> {
         }
         let groups = self.groups.iter().enumerate();
         for (index, summary) in groups.filter(|(_, summary)| summary.target > 0) {
+            self.enter(summary);
             if self.check_service_progress(index, summary) || self.has_nothing_to_roll(summary) {
                 continue;
             }
@@ -62,7 +63,7 @@ impl Planner<'_> {
     }
 
     /// Returns whether no step of a rollout can apply to the group, which is the usual case.
-    fn has_nothing_to_roll(&self, summary: &GroupSummary<'_>) -> bool {
+    pub(crate) fn has_nothing_to_roll(&self, summary: &GroupSummary<'_>) -> bool {
         let (state, candidates) = (summary.state, &summary.state.candidates);
         summary.rolls.is_empty()
             && state.tally.outdated == 0
@@ -151,15 +152,20 @@ impl Planner<'_> {
         let mut spare = available.saturating_sub(summary.target);
         // The removal of an executor that is being replaced ends its surge. The next plan then
         // finds more excess, so the number of executors that stay is not known yet.
-        let mut olds = summary.rolls.iter();
-        let is_settled = !olds.any(|(old, _)| allowance.removed.contains(old));
-        for (id, new) in &summary.rolls {
+        let rolls = summary.rolls;
+        let is_settled = !(allowance.removed.iter()).any(|id| rolls.active.contains_key(id));
+        let mut cursor = None;
+        loop {
+            let is_above_floor = is_settled && allowance.above_floor() > 0;
+            cursor = rolls.next_after(cursor, is_above_floor && allowance.has_slack, spare > 0);
+            let Some(id) = &cursor else {
+                return;
+            };
             let Some(old) = snapshot.executors.get(id) else {
                 continue;
             };
-            let new = new.and_then(|new| snapshot.executors.get(&new));
+            let new = rolls.active[id].and_then(|new| snapshot.executors.get(&new));
             let replaced = new.map_or(spare > 0, |new| new.availability(config, now).is_ok());
-            let is_above_floor = is_settled && allowance.above_floor() > 0;
             let can_go = match replaced {
                 true => is_above_floor || old.is_out_of_service(config) || !keeps_floor,
                 false => is_above_floor && allowance.may_go_first(old),
@@ -309,9 +315,8 @@ impl Planner<'_> {
             return Vec::new();
         }
         let ids = candidates.out_of_service.iter().copied();
-        let ids = ids.filter(|id| {
-            candidates.outdated.contains(id) && !is_in_progress(summary, &self.plan.rolled, id)
-        });
+        let in_progress = self.in_progress(summary);
+        let ids = ids.filter(|id| candidates.outdated.contains(id) && !in_progress(id));
         pick_by_policy(self.snapshot, roll, ids, limit)
     }
 
@@ -326,13 +331,17 @@ impl Planner<'_> {
     ) {
         let (snapshot, group) = (self.snapshot, summary.group);
         let roll = &self.config.group(group).roll;
-        let released = self.plan.rolled.clone();
-        let in_progress = |id: &ExecutorId| is_in_progress(summary, &released, id);
-        let outdated = &summary.state.candidates.outdated;
-        if roll.on_change && !outdated.is_empty() {
-            let outdated = outdated.iter().copied();
-            let outdated = outdated.filter(|id| !in_progress(id) && !picked.contains(id));
-            let more = self.pick_idle_first(roll, outdated, limit - picked.len());
+        let in_progress = self.in_progress(summary);
+        if roll.on_change {
+            let (taken, missing) = (BTreeSet::from_iter(picked.clone()), limit - picked.len());
+            let outdated = summary.rolls.queue();
+            let outdated = outdated.filter(|id| !in_progress(id) && !taken.contains(id));
+            // Which executors are outliers depends on all of them.
+            let needed = match roll.policy {
+                RollPolicy::Outlier(_) => usize::MAX,
+                _ => missing,
+            };
+            let more = self.pick_idle_first(roll, outdated.take(needed), missing);
             picked.extend(more);
         }
         if picked.len() < limit {
@@ -350,6 +359,17 @@ impl Planner<'_> {
             let more = pick_by_policy(snapshot, roll, others, limit - picked.len());
             picked.extend(more);
         }
+    }
+
+    /// Returns a test for whether an executor is being replaced, is a replacement, or has been
+    /// released by this plan so far.
+    fn in_progress<'s>(
+        &self,
+        summary: &GroupSummary<'s>,
+    ) -> impl Fn(&ExecutorId) -> bool + use<'s> {
+        let released = BTreeSet::from_iter(self.plan.rolled.iter().map(|(old, _)| *old));
+        let rolls = summary.rolls;
+        move |id| rolls.involves(*id) || released.contains(id)
     }
 
     /// Like [`pick_by_policy`], but picks idle executors before all others.
@@ -376,15 +396,23 @@ fn concurrency(roll: &Roll) -> u64 {
     u64::from(roll.at_once.max(roll.max_unavailable))
 }
 
-/// Returns whether the executor is being replaced, is a replacement, or is among the `released`.
-fn is_in_progress(
-    summary: &GroupSummary<'_>,
-    released: &[(ExecutorId, Group)],
-    id: &ExecutorId,
-) -> bool {
-    let mut rolls = summary.rolls.iter();
-    rolls.any(|(old, new)| old == id || *new == Some(*id))
-        || released.iter().any(|(old, _)| old == id)
+/// An executor's position under a rollout policy. The lowest is replaced first.
+pub(crate) type PolicyRank = (Reverse<Option<i64>>, Moment, ExecutorId);
+
+pub(crate) fn policy_rank(roll: &Roll, id: ExecutorId, executor: &Executor) -> PolicyRank {
+    let created_at = match &roll.policy {
+        RollPolicy::LowestId => Moment::FIRST,
+        _ => executor.created_at().unwrap_or(Moment::LAST),
+    };
+    (Reverse(policy_value(roll, executor)), created_at, id)
+}
+
+/// Returns the executor's value of the metric that the rollout policy uses.
+fn policy_value(roll: &Roll, executor: &Executor) -> Option<i64> {
+    match &roll.policy {
+        RollPolicy::Highest(metric) | RollPolicy::Outlier(metric) => executor.metric(metric),
+        RollPolicy::LowestId | RollPolicy::Oldest => None,
+    }
 }
 
 /// Returns the first `limit` candidates according to the rollout policy. Ties go to the older
@@ -397,15 +425,7 @@ pub(crate) fn pick_by_policy(
 ) -> Vec<ExecutorId> {
     let known = |id: ExecutorId| Some((id, snapshot.executors.get(&id)?));
     let candidates: Vec<_> = candidates.filter_map(known).collect();
-    let metric = match &roll.policy {
-        RollPolicy::Highest(metric) | RollPolicy::Outlier(metric) => Some(metric),
-        RollPolicy::LowestId | RollPolicy::Oldest => None,
-    };
-    let value = |executor: &Executor| executor.metric(metric?);
-    let created_at = |executor: &Executor| match &roll.policy {
-        RollPolicy::LowestId => Moment::FIRST,
-        _ => executor.created_at().unwrap_or(Moment::LAST),
-    };
+    let value = |executor: &Executor| policy_value(roll, executor);
     let distribution = matches!(roll.policy, RollPolicy::Outlier(_)).then(|| {
         let values = candidates
             .iter()
@@ -421,7 +441,7 @@ pub(crate) fn pick_by_policy(
     let ranked = candidates
         .iter()
         .filter(|(_, executor)| no_outliers || is_outlier(executor));
-    let ranked = ranked.map(|(id, executor)| (Reverse(value(executor)), created_at(executor), *id));
+    let ranked = ranked.map(|(id, executor)| policy_rank(roll, *id, executor));
     let mut ranked: Vec<_> = ranked.collect();
     ranked.sort();
     ranked.into_iter().take(limit).map(|(.., id)| id).collect()
@@ -459,14 +479,4 @@ impl Distribution {
         let variance = self.count * self.squares - self.sum * self.sum;
         above > 0 && above.saturating_mul(above) > variance.saturating_mul(4)
     }
-}
-
-/// ROLL: returns the group's replacements that are still in progress.
-pub(crate) fn active_rolls(
-    snapshot: &Snapshot,
-    state: &GroupState,
-) -> Vec<(ExecutorId, Option<ExecutorId>)> {
-    let counts = |id: &ExecutorId| snapshot.executors.matches(id, Executor::counts);
-    let rolls = state.rolls.iter().filter(|(old, _)| counts(old));
-    rolls.map(|(old, new)| (*old, new.filter(counts))).collect()
 }

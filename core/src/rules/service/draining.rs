@@ -22,10 +22,7 @@ impl Planner<'_> {
     pub(crate) fn allowed_drains(&self, summary: &GroupSummary<'_>, service: &Service) -> u64 {
         let mut draining = u64::from(summary.state.tally.finishing_tasks);
         if draining > 0 && self.config.limits_only_rollout_drains() {
-            let workers = self.snapshot.executors.iter().map(|(_, worker)| worker);
-            let limited =
-                workers.filter(|it| it.drains_for_rollout() && it.group == *summary.group);
-            draining = limited.count() as u64;
+            draining = summary.lookup.service.draining.len() as u64;
         }
         service.draining(summary.target).saturating_sub(draining)
     }
@@ -40,11 +37,13 @@ impl Planner<'_> {
         let kept = first_busy(victims).saturating_add(to_index(allowed));
         let waiting = victims.len().saturating_sub(kept) as u64;
         victims.truncate(kept);
-        if waiting > 0
-            && self.config.limits_only_rollout_drains()
-            && let Some(index) = self.groups.iter().position(|it| it.group == summary.group)
-        {
-            self.record_shortfall(index, Reason::MaxDraining, waiting, None);
+        self.record_waiting_drains(summary, waiting);
+    }
+
+    /// Reports that `waiting` busy workers may not start to drain yet.
+    pub(super) fn record_waiting_drains(&mut self, summary: &GroupSummary<'_>, waiting: u64) {
+        if self.config.limits_only_rollout_drains() {
+            self.record_shortfall(summary.index, Reason::MaxDraining, waiting, None);
         }
     }
 }

@@ -121,7 +121,7 @@ pub(crate) enum Usefulness {
 }
 
 impl Usefulness {
-    fn of(executor: &Executor, config: &Config, now: Time) -> Self {
+    pub fn of(executor: &Executor, config: &Config, now: Time) -> Self {
         match executor.class() {
             _ if executor.needs_drain(config) => match executor.availability(config, now) {
                 Err(None) => Self::Unavailable,
@@ -169,12 +169,22 @@ impl Planner<'_> {
             let victims = self.least_useful(summary, summary.excess(), |it| !it.is_displaced());
             return self.remove_workers(summary, victims, Why::Shrink1);
         };
-        let mut victims = self.outdated_victims(summary, rollout.outdated_excess);
+        self.remove_outdated(summary, service, rollout.outdated_excess);
+        self.remove_updated(summary, rollout.updated_excess - rollout.yielding);
+    }
+
+    /// Removes up to `count` outdated workers, as far as `max_draining` allows.
+    fn remove_outdated(&mut self, summary: &GroupSummary<'_>, service: &Service, count: u64) {
         let mut allowed = self.allowed_drains(summary, service);
         // Outdated workers above the target go for the scale-in, which has no such limit.
         let tally = &summary.state.tally;
         let outdated = u64::from(tally.outdated - tally.displaced_outdated);
         let above_target = outdated.saturating_sub(summary.target);
+        // If all of them have to wait, their order does not matter.
+        if allowed == 0 && above_target == 0 && summary.lookup.service.unoccupied.is_empty() {
+            return self.record_waiting_drains(summary, count.min(outdated));
+        }
+        let mut victims = self.outdated_victims(summary, count);
         if self.config.limits_only_rollout_drains() {
             let end = victims.len().min(to_index(above_target));
             let busy = victims.drain(first_busy(&victims).min(end)..end).collect();
@@ -184,7 +194,6 @@ impl Planner<'_> {
         }
         self.limit_busy(summary, &mut victims, allowed);
         self.remove_workers(summary, victims, Why::Roll);
-        self.remove_updated(summary, rollout.updated_excess - rollout.yielding);
     }
 
     /// Removes the `count` least useful workers of the current template.

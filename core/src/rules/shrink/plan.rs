@@ -60,6 +60,7 @@ impl Planner<'_> {
         let mut ordered: Vec<_> = groups.iter().collect();
         ordered.sort_by_key(|summary| self.config.group(summary.group).consolidate);
         for summary in ordered {
+            self.enter(summary);
             if self.remove_service_workers(summary) {
                 continue;
             }

@@ -8,6 +8,7 @@ use crate::{
     types::{Group, Span, Time},
 };
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// The backoff of a failed resize, kept while the executor needs no resize.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -172,16 +173,29 @@ impl Executor {
 }
 
 impl Reducer<'_> {
-    /// Updates the `min_memory` of the executors in each group whose size has changed.
-    pub(crate) fn sync_min_memory(&mut self) {
-        let changed = self.groups.iter().filter_map(|(group, state)| {
+    /// Returns those of `groups` whose size has changed, each with its new size.
+    fn changed_sizes(&self, groups: &BTreeSet<Group>) -> Vec<(Group, Option<u64>)> {
+        let changed = self.states_of(groups).filter_map(|(group, state)| {
             let limit = (state.extra_resources).memory_for_all(self.config.group(group));
             let limit = state.memory_sizes.cap(limit);
             (limit != state.min_memory).then(|| (group.clone(), limit))
         });
-        for (group, limit) in changed.collect::<Vec<(Group, Option<u64>)>>() {
+        changed.collect()
+    }
+
+    /// Calls [`Self::sync_min_memory`] if any group has `more_memory_for_all`.
+    pub(crate) fn sync_min_memory_if_used(&mut self, groups: &BTreeSet<Group>) {
+        let mut configs = self.config.every_group();
+        if !self.changed_sizes(groups).is_empty() && configs.any(|it| it.more_memory_for_all) {
+            self.sync_min_memory(groups);
+        }
+    }
+
+    /// Updates the `min_memory` of the executors in each group whose size has changed.
+    pub(crate) fn sync_min_memory(&mut self, groups: &BTreeSet<Group>) {
+        for (group, limit) in self.changed_sizes(groups) {
             self.groups.change(&group, |state| state.min_memory = limit);
-            for id in self.ids_where(|executor| executor.group == group) {
+            for id in self.member_ids(&group) {
                 self.change(id, |reducer, executor| {
                     executor.set_min_memory(limit);
                     executor.update_resize_retry(reducer.config);

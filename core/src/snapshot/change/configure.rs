@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 impl Snapshot {
     /// Updates the snapshot after the config has changed from `before` to `now`.
     pub(crate) fn reconfigure(&mut self, before: &Config, now: &Config) {
+        self.refresh_lookup(before);
         self.accrue_usage(before);
         // An executor's derived state depends on its group's config and on the fleet-wide config.
         let same_fleet_config = Config {
@@ -31,7 +32,8 @@ impl Snapshot {
                 self.reducer(now).reconsider_refused_memory(group);
             }
         }
-        self.reducer(now).sync_min_memory();
+        let all_groups = self.groups.keys().cloned().collect();
+        self.reducer(now).sync_min_memory(&all_groups);
         // NEXT: compare executors with their groups' new fallback templates.
         let differs = |group: &&Group| {
             let (before, now) = (before.group(group), now.group(group));
@@ -67,5 +69,7 @@ impl Snapshot {
         if self.budget.halted && now.failing.on_max_failures == FailurePolicy::BackOff {
             self.reducer(now).resume();
         }
+        self.groups.touch_all();
+        self.refresh_lookup(now);
     }
 }

@@ -41,8 +41,13 @@ impl Reducer<'_> {
         id: ExecutorId,
         f: impl FnOnce(&mut WithoutExecutors<'_, '_>, &mut Executor) -> R,
     ) -> Option<R> {
-        let Snapshot { executors, state } = &mut *self.snapshot;
+        let Snapshot {
+            executors,
+            state,
+            lookup,
+        } = &mut *self.snapshot;
         let executor = executors.get_mut(&id)?;
+        lookup.touch(&executor.group, id);
         let mut reducer = Reducer {
             config: self.config,
             snapshot: &mut &mut *state,
@@ -53,6 +58,7 @@ impl Reducer<'_> {
     /// Adds a new executor.
     pub(crate) fn add(&mut self, id: ExecutorId, mut executor: Executor) {
         self.reindex(id, &mut executor, &IndexKeys::default());
+        self.lookup.set_member(&executor.group, id, true);
         self.executors.insert(id, executor);
     }
 
@@ -85,6 +91,7 @@ impl Reducer<'_> {
         let Some(executor) = self.executors.remove(&id) else {
             return;
         };
+        self.lookup.set_member(&executor.group, id, false);
         let before = self.index_keys(id, &executor);
         self.update_indices(id, &executor, &before, &IndexKeys::default());
         self.orders.removals.remove(&id);

@@ -35,7 +35,7 @@ function closeExecutor() {
   if (hadFocus) grid.focus({ preventScroll: true });
 }
 
-// The API computes each response from the whole flight record, which is expensive. The panel therefore refreshes on every poll
+// Each request makes the API replay the latest inputs and read the executor's log. The panel therefore refreshes on every poll
 // only for ACTIVE_PERIOD after the executor changed, and every IDLE_REFRESH_INTERVAL otherwise.
 const ACTIVE_PERIOD = 2500;
 const IDLE_REFRESH_INTERVAL = 5000;
