@@ -21,6 +21,6 @@
 //! ```
 
 pub use evenkeel_timeline::{
-    Builder, Change, End, GroupLine, Kind, Lane, LeftOut, Limits, Mark, Names, Page, Point,
+    Builder, Change, End, GroupLine, Halt, Kind, Lane, LeftOut, Limits, Mark, Names, Page, Point,
     Process, Request, Source, State, Step, Verdict, VerdictKind, WriteError, of_flight,
 };

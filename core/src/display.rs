@@ -165,7 +165,7 @@ pub const fn rule(why: Why) -> &'static str {
         Why::Grow1 => "the group is below its target",
         Why::Grow6 => "it did not start or register in time",
         Why::Shrink1 => "the group is above its target, and it is not running yet",
-        Why::Shrink2 => "the engine requested it",
+        Why::Shrink2 => "the group is above its target, or its removal was requested",
         Why::Shrink4 => "its group was removed, or the fleet is suspended",
         Why::End1 => "it is terminating, and has not been drained yet",
         Why::End2 => "it has finished",

@@ -336,7 +336,7 @@ pub enum Why {
     /// The group is above its target, and the executor is not running yet.
     #[serde(alias = "SHRINK-1")]
     Shrink1,
-    /// The engine requested the removal.
+    /// The group is above its target, or the engine or a user requested the removal.
     #[serde(alias = "SHRINK-2")]
     Shrink2,
     /// The group was removed, or the fleet is suspended.

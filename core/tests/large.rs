@@ -168,7 +168,7 @@ fn rolling_fleet(count: u32) -> Harness {
     harness.change_desired(|change| change.groups = desired_groups(count.into(), 8));
     assert_eq!(
         harness.controller.status().groups["a"].rolling,
-        count.into()
+        u64::from(count)
     );
     harness
 }

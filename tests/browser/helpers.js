@@ -65,6 +65,7 @@ export async function run(file, { at = "127.0.0.1:0", token } = {}) {
   return {
     url,
     api,
+    edit: (text) => writeFileSync(join(dir, "fleet.yaml"), text),
     // Simulates a network that drops all packets.
     freeze: () => child.kill("SIGSTOP"),
     thaw: () => child.kill("SIGCONT"),
@@ -146,6 +147,13 @@ export async function accessibilityViolations(page) {
   await page.evaluate(axe.source);
   const { violations } = await page.evaluate(() => globalThis.axe.run());
   return violations.map(({ id, nodes }) => `${id}: ${nodes.map((node) => `${node.target} ${node.failureSummary}`).join("; ")}`);
+}
+
+// Returns the page of a fleet's history, which `evenkeel report` shares.
+export async function history(browser, fleet, fragment = "") {
+  const visited = await visit(browser, `${fleet.url}/past${fragment}`);
+  await visited.page.locator("#verdict[data-status]").waitFor();
+  return visited;
 }
 
 export const text = (page, selector) => page.locator(selector).textContent();

@@ -111,6 +111,13 @@ test("streams a log as plain text", async () => {
     assert.match(await log.textContent(), /^<b id=bold>markup<\/b>\nline 1\n/);
     assert.equal(await page.locator("#bold").count(), 0);
 
+    // A selection survives further lines.
+    const selection = () => page.evaluate(() => getSelection().toString());
+    await log.evaluate(({ firstChild }) => getSelection().setBaseAndExtent(firstChild, 11, firstChild, 17));
+    const { length } = await log.textContent();
+    await until("more is written", async () => (await log.textContent()).length > length);
+    assert.equal(await selection(), "markup");
+
     // The log stays visible after the executor is gone.
     await talkers.api(`/v1/executors/${id}/kill`, "POST");
     await page.locator("#detail .termination", { hasText: "killed" }).waitFor();

@@ -44,7 +44,7 @@ async function open(file, options) {
 async function assertShowsData(page, data) {
   assert.equal(await lanes(page), data.lanes.length);
   assert.equal(await text(page, "#title"), data.name);
-  assert.equal(await text(page, "#verdict-headline"), "OK.");
+  assert.equal(await text(page, "#verdict-headline"), data.source === "story" || data.at_target ? "OK." : "Not at target.");
 
   // The slider responds to the keyboard and the pointer, and the tables follow it.
   await press(page, "#at", "Home");

@@ -30,11 +30,19 @@ pub fn report(args: &ReportArgs) -> Result<Exit, CliError> {
     })
 }
 
+fn summary(page: &Page) -> String {
+    let halt = page.halt.map_or("", |halt| match halt.until {
+        None => "the fleet halted; ",
+        Some(_) => "the fleet halted and was resumed; ",
+    });
+    format!("{halt}{}", page.verdict.says)
+}
+
 /// Prints the report to standard output, and the summary to standard error.
 fn print_page(page: &Page) -> Result<Exit, CliError> {
     let html = page.html();
     let exit = print::text(&html.map_err(|error| format!("cannot render the report: {error}"))?);
-    print::info(&page.verdict.says);
+    print::info(&summary(page));
     Ok(exit)
 }
 
@@ -43,5 +51,5 @@ fn write_page(page: &Page, output: &Path) -> Result<Exit, CliError> {
     let file = output.display();
     let written = page.write(output);
     written.map_err(|error| format!("{file}: {error}; use -o to choose another output path"))?;
-    Ok(print::line(&format!("{file}: {}", page.verdict.says)))
+    Ok(print::line(&format!("{file}: {}", summary(page))))
 }

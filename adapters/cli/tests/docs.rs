@@ -383,6 +383,7 @@ fn the_runbook_explains_each_reason_of_a_fleet_condition() {
 fn the_runbook_explains_each_problem() {
     let files = [
         "driver/src/api/access.rs",
+        "driver/src/updates.rs",
         "http/src/users.rs",
         "operator/src/client.rs",
     ];

@@ -120,6 +120,15 @@ impl RunningFleet {
         (&mut self.reloader, self.fleet.handle())
     }
 
+    /// Shows in the status whether the fleet file's latest version was rejected.
+    fn show_rejection(&self) {
+        let remedy = "correct the fleet file, or restart the driver if the message says so";
+        let problem = self.reloader.rejection.as_deref();
+        if let Some(server) = &self.server {
+            server.set_problem("fleet_file", problem.map(|message| (message, remedy)));
+        }
+    }
+
     fn publish(&self, event: Event) -> Update {
         if let Some(server) = &self.server {
             server.publish(&event);
@@ -149,7 +158,9 @@ impl FleetControl for RunningFleet {
                 },
                 Some(observation) = self.reloader.next() => match observation {
                     Observation::File(snapshot) => {
-                        return Update::Edited(self.reloader.on_poll(self.fleet.handle(), snapshot));
+                        let edit = self.reloader.on_poll(self.fleet.handle(), snapshot);
+                        self.show_rejection();
+                        return Update::Edited(edit);
                     }
                     Observation::WorkDir(message) => return Update::Note(message),
                 },

@@ -1,4 +1,4 @@
-//! Problems with the control API's own configuration, such as an invalid line in a list of users.
+//! Problems with the driver's own configuration, such as an invalid line in a list of users.
 //! They appear in the fleet's status and in its metrics for as long as they last.
 
 use evenkeel_core::Name;
@@ -16,7 +16,7 @@ impl ApiProblems {
     pub fn set(&self, fleet: &Name, name: &'static str, problem: Option<(&str, &str)>) {
         describe_gauge!(
             "evenkeel_api_problems",
-            "1 while the control API has this problem with its users or its certificate"
+            "1 while the driver has this problem with its fleet file, its users or its certificate"
         );
         gauge!("evenkeel_api_problems", "fleet" => fleet.to_string(), "problem" => name)
             .set(u8::from(problem.is_some()));

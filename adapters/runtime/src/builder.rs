@@ -466,8 +466,13 @@ impl FleetBuilder {
             return Err(StartError::OtherFleet(cluster.fleet().to_owned()));
         }
         self.check_support(&*cluster)?;
-        let head = Head::new(config.clone(), fleet.clone());
         let observer = cluster.simulated().map(|simulated| simulated.observer());
+        // A simulation has no time of day, and its record must repeat.
+        let origin = u64::try_from(jiff::Timestamp::now().as_millisecond()).ok();
+        let head = Head {
+            origin: origin.filter(|_| observer.is_none()),
+            ..Head::new(config.clone(), fleet.clone())
+        };
         let copy = observer.as_ref().and_then(|it| it.flight_sink());
         let sink = tee(self.recorder, copy);
         let recorder = Recorder::begin(sink, self.record_buffer_bytes, head)?;

@@ -7,7 +7,8 @@ use super::{
     lanes::Lanes,
     marks::{self, PendingMark},
     model::{
-        End, GroupLine, Kind, Mark, Names, Page, Point, Request, Source, Step, Verdict, VerdictKind,
+        End, GroupLine, Halt, Kind, Mark, Names, Page, Point, Request, Source, Step, Verdict,
+        VerdictKind,
     },
     process::ReplayedProcess,
 };
@@ -84,6 +85,9 @@ pub struct Builder {
     /// The raw JSON input of each step.
     inputs: Bounded<Option<Box<RawValue>>>,
     has_engine: bool,
+    halt: Option<Halt>,
+    at_target: bool,
+    origin: Option<u64>,
     faults_ended: Option<Time>,
     end_time: Time,
     verdict: Option<Verdict>,
@@ -123,6 +127,9 @@ impl Builder {
             inputs: Bounded::with_weight_limit("raw inputs", limits.steps, limits.inputs, bytes),
             limits,
             has_engine: false,
+            halt: None,
+            at_target: false,
+            origin: None,
             faults_ended: None,
             end_time: Time(0),
             verdict: None,
@@ -133,6 +140,7 @@ impl Builder {
     /// Records the start of a process. `head` is the header of its flight record.
     pub fn begins(&mut self, process: u32, at: Time, head: Head) {
         self.end_time = self.end_time.max(at);
+        self.origin = head.origin.filter(|_| self.source == Source::Flight);
         self.has_engine |= head.config.engine == EngineMode::Registering;
         self.processes
             .insert(process, ReplayedProcess::new(process, at, head));
@@ -244,6 +252,22 @@ impl Builder {
             self.lanes.resync(at, number, now)
         };
         let status = Arc::clone(replayed.controller().status());
+        match (
+            self.halt.as_mut().filter(|halt| halt.until.is_none()),
+            now.is_halted(),
+        ) {
+            (Some(halt), false) => halt.until = Some(at),
+            (None, true) => {
+                self.halt = Some(Halt {
+                    since: at,
+                    until: None,
+                })
+            }
+            _ => {}
+        }
+        if replayed.controller().desired().shutdown.is_none() {
+            self.at_target = status.at_target;
+        }
         if self
             .last_status
             .as_ref()
@@ -391,6 +415,9 @@ impl Builder {
             fleet: self.fleet,
             engine: self.has_engine,
             verdict,
+            halt: self.halt,
+            at_target: self.at_target,
+            origin: self.origin,
             ends: self.end_time,
             calm: self.faults_ended,
             groups,

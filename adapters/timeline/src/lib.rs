@@ -15,7 +15,7 @@ mod write;
 pub use builder::{Builder, Limits};
 pub use history::{History, Life, Messages};
 pub use model::{
-    Change, End, GroupLine, Kind, Lane, LeftOut, Mark, Names, Page, Point, Process, Request,
+    Change, End, GroupLine, Halt, Kind, Lane, LeftOut, Mark, Names, Page, Point, Process, Request,
     Source, State, Step, Verdict, VerdictKind,
 };
 pub use write::WriteError;

@@ -18,6 +18,12 @@ pub struct Page {
     pub engine: bool,
     /// The overall result.
     pub verdict: Verdict,
+    /// The fleet's latest halt, if it had one (FAIL-1).
+    pub halt: Option<Halt>,
+    /// Whether the fleet was at its target at the end, or before its shutdown.
+    pub at_target: bool,
+    /// The Unix time in milliseconds at which the page's clock was 0, if it is known.
+    pub origin: Option<u64>,
     /// The end of the timeline.
     pub ends: Time,
     /// When fault injection ended.
@@ -47,6 +53,15 @@ pub struct Page {
     pub left_out: Vec<LeftOut>,
     /// The names of the numeric codes in the data.
     pub names: Names,
+}
+
+/// A period in which the fleet created no executors, because too many had failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct Halt {
+    /// When the halt began, or when the record did if that is later.
+    pub since: Time,
+    /// When the halt was lifted, if it was.
+    pub until: Option<Time>,
 }
 
 /// The source of a page's data.

@@ -35,6 +35,10 @@ pub struct Head {
     pub config: Config,
     /// The controller's state when recording began, or `None` if the controller had just started.
     pub start: Option<Box<Controller>>,
+    /// The Unix time in milliseconds at which the controller's clock was 0, if it is known. Only
+    /// reports use it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<u64>,
 }
 
 impl Head {
@@ -48,6 +52,7 @@ impl Head {
             fleet,
             config,
             start: None,
+            origin: None,
         }
     }
 }

@@ -73,6 +73,8 @@ pub struct Reloader {
     /// Whether the run was started with `--listen`.
     has_listen_address: bool,
     start_time: Instant,
+    /// Why the file's latest version was not applied, or only in part.
+    pub rejection: Option<String>,
     /// The current time limit of the run.
     run_for: Option<Span>,
     /// The version that was last applied. A group whose edit was rejected keeps its previous
@@ -106,6 +108,7 @@ impl Reloader {
                 && first.file().owner == Some(Owner::Driver),
             has_listen_address: options.listen.is_some(),
             start_time: Instant::now(),
+            rejection: None,
             run_for: overrides.run_for.or(first.file().run_for),
             last: first,
         }
@@ -265,9 +268,14 @@ impl Reloader {
     /// Like [`try_apply`](Self::try_apply), but turns an error into a warning.
     fn apply(&mut self, fleet: &Handle, new: Result<Definition, String>) -> Edit {
         let result = new.and_then(|new| self.try_apply(fleet, new));
-        result.unwrap_or_else(|reason| Edit {
-            warnings: vec![format!("{reason}; the fleet is unchanged")],
-            ..Edit::default()
+        result.unwrap_or_else(|reason| {
+            let warning = self
+                .rejection
+                .insert(format!("{reason}; the fleet is unchanged"));
+            Edit {
+                warnings: vec![warning.clone()],
+                ..Edit::default()
+            }
         })
     }
 
@@ -321,6 +329,9 @@ impl Reloader {
                 "the fleet has already run for longer than this; keeping the previous time limit";
             problems.push(format!("{path}: for: {reason}"));
         }
+        let rejected = rejected.iter();
+        problems.extend(rejected.map(|(_, error)| format!("{path}: {error}")));
+        self.rejection = (!problems.is_empty()).then(|| problems.join("; "));
         let known = &self.last.settings.file.warnings;
         let new_warnings = new
             .settings
@@ -329,8 +340,6 @@ impl Reloader {
             .iter()
             .filter(|warning| !known.contains(warning));
         problems.extend(new_warnings.map(ToString::to_string));
-        let rejected = rejected.iter();
-        problems.extend(rejected.map(|(_, error)| format!("{path}: {error}")));
         let shutdown = Some((new.settings.file.shutdown, self.run_for));
         self.last = new;
         Ok(Edit {

@@ -96,3 +96,13 @@ const omittedLanes = data.left_out.find((left) => left.what === "executors");
 
 // Describes a rule. On a termination, END-1 means that it is reported; on a delete or a drain, the rule gives the reason.
 const meaningOf = (rule, isEnd) => (isEnd ? "each termination is reported once, with exactly one cause" : names.meanings[names.rules.indexOf(rule)]);
+
+// Returns the date at a time on the page's clock. Simulation runs and older flight records have none.
+const dateAt = (time) => (data.origin === null ? null : new Date(data.origin + time));
+const formatDate = (date) => date.toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "long" });
+
+// Formats a time as the local time of day if that is known, and on the page's clock otherwise.
+function formatTime(time) {
+  const date = dateAt(time);
+  return date === null ? formatClock(time) : `${timeOfDay(date)}.${String(date.getMilliseconds()).padStart(3, "0")}`;
+}

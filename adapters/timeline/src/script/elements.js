@@ -51,7 +51,6 @@ function lastAt(list, limit, keyOf) {
 
 // Formats a time, such as "2 d 03:04:05.678".
 function formatClock(time) {
-  const pad2 = (number) => String(number).padStart(2, "0");
   const days = Math.floor(time / 86400000);
   const seconds = Math.floor(time / 1000);
   const text = `${pad2(Math.floor(seconds / 3600) % 24)}:${pad2(Math.floor(seconds / 60) % 60)}:${pad2(seconds % 60)}`;
@@ -72,3 +71,9 @@ function formatDuration(time) {
 }
 
 const pluralize = (count, singular, plural = `${singular}s`) => `${count.toLocaleString("en")} ${count === 1 ? singular : plural}`;
+
+const pad2 = (number) => String(number).padStart(2, "0");
+const timeOfDay = (date) => `${pad2(date.getHours())}:${pad2(date.getMinutes())}:${pad2(date.getSeconds())}`;
+
+// Returns whether any of the texts contains `search`, in any letter case.
+const matchesSearch = (search, ...texts) => texts.some((text) => text?.toLowerCase().includes(search.toLowerCase()));

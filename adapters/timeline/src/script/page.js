@@ -14,11 +14,11 @@ function scheduleRedraw() {
     showNearbyMarks();
     const slider = byId("at");
     slider.value = ui.at;
-    slider.setAttribute("aria-valuetext", formatClock(ui.at));
-    byId("at-text").textContent = formatClock(ui.at);
+    slider.setAttribute("aria-valuetext", formatTime(ui.at));
+    byId("at-text").textContent = formatTime(ui.at);
     clearTimeout(summaryTimer);
     summaryTimer = setTimeout(() => {
-      const text = `${formatClock(ui.from)} to ${formatClock(ui.to)}. ${rows.lanes.toLocaleString("en")} of ${pluralize(lanes.length, "executor")} shown.`;
+      const text = `${formatTime(ui.from)} to ${formatTime(ui.to)}. ${rows.lanes.toLocaleString("en")} of ${pluralize(lanes.length, "executor")} shown.`;
       if (byId("chart-summary").textContent !== text) byId("chart-summary").textContent = text;
     }, 250);
   });
@@ -142,11 +142,30 @@ function showLegend() {
     createElement("li", {}, markSwatch(KIND.end, true), "failure"));
 }
 
+// Summarizes the page. For a flight record, what happened to the fleet matters more than whether the replay matches.
+function summarize() {
+  const { verdict: { standing, says, at }, halt } = data;
+  const isFlight = data.source === "flight";
+  const replay = `${says.charAt(0).toUpperCase()}${says.slice(1)}.`;
+  if (isFlight && halt !== null) {
+    const lifted = halt.until === null ? "" : ` until ${formatTime(halt.until)}`;
+    const text = `Too many executors had failed by ${formatTime(halt.since)}, so no more were created${lifted}. ${replay}`;
+    if (halt.until === null) return { status: "broken", sign: "✕", headline: "Halted.", text, at: halt.since };
+    return { status: "differs", sign: "!", headline: "Halted and resumed.", text, at: halt.since };
+  }
+  if (isFlight && standing === "well" && !data.at_target) {
+    return { status: "differs", sign: "!", headline: "Not at target.", text: `The fleet had not converged when the record ended or its shutdown began. ${replay}`, at };
+  }
+  const [sign, headline] = { well: ["✓", "OK."], broken: ["✕", "Invariant violated."], differs: ["≠", "Diverged."] }[standing];
+  return { status: standing, sign, headline, text: says, at };
+}
+
 function showHeader() {
   byId("title").textContent = data.name;
   const parts = [
     data.source === "story" ? "a simulation run" : "a flight record",
     `fleet ${data.fleet}`,
+    ...(data.origin === null ? [] : [`started ${formatDate(dateAt(0))}`]),
     `${formatDuration(data.ends)} long`,
     pluralize(lanes.length + (omittedLanes?.count ?? 0), "executor"),
     pluralize(groups.length, "group"),
@@ -154,15 +173,14 @@ function showHeader() {
     ...(data.source === "story" ? [pluralize(faultMarks.length, "injected event")] : []),
   ];
   byId("facts").textContent = `${parts.join(" · ")}. Lanes show what the leading controller knows.`;
-  const verdict = data.verdict;
-  const [sign, word] = { well: ["✓", "OK."], broken: ["✕", "Invariant violated."], differs: ["≠", "Diverged."] }[verdict.standing];
-  byId("verdict").dataset.status = verdict.standing;
-  byId("verdict-sign").textContent = sign;
-  byId("verdict-headline").textContent = word;
-  byId("verdict-text").textContent = verdict.says;
+  const verdict = summarize();
+  byId("verdict").dataset.status = verdict.status;
+  byId("verdict-sign").textContent = verdict.sign;
+  byId("verdict-headline").textContent = verdict.headline;
+  byId("verdict-text").textContent = verdict.text;
   if (verdict.at !== null) {
     byId("verdict-go").hidden = false;
-    byId("verdict-go").textContent = `Go to ${formatClock(verdict.at)}`;
+    byId("verdict-go").textContent = `Go to ${formatTime(verdict.at)}`;
     byId("verdict-go").addEventListener("click", () => {
       const half = Math.min(data.ends, 120000) / 2;
       setView(verdict.at - half, verdict.at + half);
@@ -173,7 +191,7 @@ function showHeader() {
     byId("left-out").hidden = false;
     byId("left-out-sum").textContent = `The oldest data is omitted to limit the size of this page: ${data.left_out.map((left) => `${left.count.toLocaleString("en")} ${left.what}`).join(", ")}`;
     byId("left-out-list").replaceChildren(...data.left_out.map((left) =>
-      createElement("li", {}, `${left.count.toLocaleString("en")} ${left.what}${left.before <= data.ends ? `, from before ${formatClock(left.before + 1)}` : ""}`)));
+      createElement("li", {}, `${left.count.toLocaleString("en")} ${left.what}${left.before <= data.ends ? `, from before ${formatTime(left.before + 1)}` : ""}`)));
   }
 }
 
@@ -203,7 +221,7 @@ function tooltipAt(x, y) {
   if (hit.marks) {
     const lines = hit.marks.slice(0, 8).map((index) => {
       const entry = mark(index);
-      return `${formatClock(entry.at)} ${entry.says}${entry.rule ? ` (${entry.rule})` : ""}`;
+      return `${formatTime(entry.at)} ${entry.says}${entry.rule ? ` (${entry.rule})` : ""}`;
     });
     if (hit.marks.length > lines.length) lines.push(`and ${hit.marks.length - lines.length} more`);
     const number = mark(hit.marks[0]).step;
@@ -214,7 +232,7 @@ function tooltipAt(x, y) {
   if (x < gutter) return null;
   if (hit.process !== undefined) {
     const process = processes[hit.process];
-    return `process ${process.number}: started ${formatClock(process.began)}${process.died === null ? "" : `, exited ${formatClock(process.died)}`}`;
+    return `process ${process.number}: started ${formatTime(process.began)}${process.died === null ? "" : `, exited ${formatTime(process.died)}`}`;
   }
   if (hit.group !== undefined) {
     const point = pointAt(groups[hit.group], timeOf(x));
@@ -226,7 +244,7 @@ function tooltipAt(x, y) {
     const gone = (bits & 15) === GONE;
     const stepData = step(number);
     const end = lane.end && (gone || lane.end.at <= timeOf(x)) ? `\nended: ${lane.end.cause}` : "";
-    return `${lane.id} (${groups[lane.group].name}): ${describeState(bits)} since ${formatClock(at)}${end}${stepData ? `\ninput: ${stepData.input.slice(0, 200)}` : ""}`;
+    return `${lane.id} (${groups[lane.group].name}): ${describeState(bits)} since ${formatTime(at)}${end}${stepData ? `\ninput: ${stepData.input.slice(0, 200)}` : ""}`;
   }
   return null;
 }
@@ -363,7 +381,7 @@ function init() {
   bindThemeButton(byId("theme"), repaint);
   bindPointerEvents();
   bindKeys();
-  setTime(data.verdict.at ?? data.calm ?? data.ends);
+  setTime(summarize().at ?? data.calm ?? data.ends);
   // The URL fragment #at=12345 selects a time, and #executor=1-17 selects an executor.
   const named = /^#(at|executor)=([\d-]+)$/.exec(location.hash);
   if (named?.[1] === "at") setTime(Number(named[2]));

@@ -1,13 +1,19 @@
 // The panels next to and below the timeline: the state at the selected time, and the details of the selection.
 
-const timeTag = (time) => createElement("time", {}, formatClock(time));
+function timeTag(time) {
+  const date = dateAt(time);
+  const title = date === null ? undefined : `${formatDate(date)}, ${formatClock(time)} on the controller's clock`;
+  return createElement("time", { datetime: date?.toISOString(), title }, formatTime(time));
+}
+
+
 const ruleTag = (rule, isEnd = false) => (rule ? createElement("span", { class: "rule", title: meaningOf(rule, isEnd) }, rule) : null);
 const laneButton = (lane, key) => createElement("button", { type: "button", class: "plain", "data-key": `${key}${lane}`, click: () => selectLane(lane) }, lanes[lane].id);
 
 let shown = 200;
 
 function showMoment() {
-  byId("moment-title").textContent = `At ${formatClock(ui.at)}`;
+  byId("moment-title").textContent = `At ${data.origin === null ? formatClock(ui.at) : `${formatTime(ui.at)} on ${dateAt(ui.at).toLocaleDateString("en-GB", { dateStyle: "medium" })}`}`;
   const leaders = leaderAt(ui.at).map((process) => process.number);
   const alive = aliveAt(ui.at);
   const parts = [];
@@ -115,7 +121,7 @@ function showNearbyMarks() {
     }
   }
   const items = list.map((index) => nearItem(mark(index)));
-  items.splice(before, 0, createElement("li", { class: "now" }, `${formatClock(ui.at)} (selected time)`));
+  items.splice(before, 0, createElement("li", { class: "now" }, `${formatTime(ui.at)} (selected time)`));
   replaceContent(byId("near"), ...items);
 }
 
@@ -189,18 +195,18 @@ function showLane(index, change) {
   ];
   if (change !== null) {
     const [at, bits, number] = lane.changes[change];
-    children.push(createElement("h3", {}, `${describeState(bits)} since ${formatClock(at)}`), ...renderStep(number));
+    children.push(createElement("h3", {}, `${describeState(bits)} since ${formatTime(at)}`), ...renderStep(number));
   }
   const last = lane.changes.slice(-100);
   children.push(createElement("h3", {}, "State changes"));
   children.push(createElement("ul", {}, ...last.map(([at, bits], n) =>
-    createElement("li", {}, createElement("button", { type: "button", class: "plain", "data-key": `change${at}-${n}`, click: () => selectLane(index, lane.changes.length - last.length + n) }, formatClock(at)), ` ${describeState(bits)}`))));
+    createElement("li", {}, createElement("button", { type: "button", class: "plain", "data-key": `change${at}-${n}`, click: () => selectLane(index, lane.changes.length - last.length + n) }, formatTime(at)), ` ${describeState(bits)}`))));
   replaceContent(byId("detail"), ...children);
 }
 
 function showProcess(index) {
   const process = processes[index];
-  const led = process.led.map(([from, to]) => createElement("li", {}, `${formatClock(from)} to ${formatClock(to)}`));
+  const led = process.led.map(([from, to]) => createElement("li", {}, `${formatTime(from)} to ${formatTime(to)}`));
   replaceContent(byId("detail"),
     createElement("p", { class: "what" }, createElement("span", {}, `process ${process.number} of the controller`)),
     createElement("dl", {}, ...pair("started", timeTag(process.began)), ...pair("exited", process.died === null ? "still running at the end" : timeTag(process.died))),

@@ -37,7 +37,7 @@ const processRows = (() => {
 const matches = (lane) => {
   if (ui.hiddenGroups.has(lane.group)) return false;
   if (ui.search === "") return true;
-  return lane.id.includes(ui.search) || (lane.end !== null && lane.end.cause.includes(ui.search));
+  return matchesSearch(ui.search, lane.id, lane.end?.cause);
 };
 const isInView = (lane) => beginOf(lane) <= ui.to && endOf(lane) >= ui.from;
 

@@ -11,11 +11,13 @@ function showToast(text, failed = false) {
   if (!failed) toastTimer = setTimeout(() => toast.replaceChildren(), 8000);
 }
 
-// Sends a request and shows `message` if it succeeds, or the error otherwise. Returns whether it succeeded.
-async function sendAction(message, path, method, body) {
+// Sends a request and shows the error if it fails. Otherwise shows the sentences that `describe` derives from the fleet's new
+// status. Returns whether it succeeded.
+async function sendAction(describe, path, method, body) {
   try {
     await request(path, { method, body });
-    showToast(message);
+    const isCurrent = await tryRefreshFleet();
+    showToast(isCurrent ? describe().filter((sentence) => sentence).join(" ") : "The request was accepted, but its effect is not known yet.");
     pollSoon();
     return true;
   } catch (error) {
@@ -24,15 +26,21 @@ async function sendAction(message, path, method, body) {
   }
 }
 
+// Refreshes the fleet's status, and returns whether that succeeded. The next poll reports a failure.
+const tryRefreshFleet = () => refreshFleet().then(() => true, () => false);
+
 // Asks the user to confirm an irreversible action.
 function confirmAction(question, consequence, verb) {
+  // A double-click asks twice.
+  if (document.querySelector("dialog[open]")) return Promise.resolve(false);
   return new Promise((resolve) => {
     const dialog = createElement("dialog", { "aria-labelledby": "confirm-title", "aria-describedby": "confirm-text" },
       createElement("h2", { id: "confirm-title" }, question),
       createElement("p", { id: "confirm-text" }, consequence),
       createElement("div", { class: "choice" },
         createElement("button", { type: "button", click: () => dialog.close() }, "Cancel"),
-        createElement("button", { type: "button", class: "primary", click: () => dialog.close("yes") }, verb)));
+        // The second click of a double-click that opened the dialog is not a confirmation.
+        createElement("button", { type: "button", class: "primary", click: (event) => event.detail <= 1 && dialog.close("yes") }, verb)));
     dialog.addEventListener("close", () => {
       dialog.remove();
       resolve(dialog.returnValue === "yes");
@@ -46,14 +54,14 @@ async function suspend() {
   const { fleet } = latest;
   const count = pluralize(sumOf(fleet, "current"), "executor");
   if (await confirmAction(`Suspend ${fleet.fleet}?`, `Its ${count} will be released, and none will be created until you unsuspend the fleet.`, "Suspend")) {
-    await sendAction("The fleet is suspended: its executors are being released.", "/v1/fleet/suspension", "PUT", { suspended: true });
+    await sendAction(() => ["The fleet is suspended."], "/v1/fleet/suspension", "PUT", { suspended: true });
   }
 }
 
 const resumeFleet = (action) =>
   action === "resume"
-    ? sendAction("The fleet has resumed creating executors.", "/v1/fleet/resume", "POST")
-    : sendAction("The fleet is no longer suspended.", "/v1/fleet/suspension", "PUT", { suspended: false });
+    ? sendAction(() => ["The failures are forgotten.", obstacleOf()], "/v1/fleet/resume", "POST")
+    : sendAction(() => ["The suspension is lifted.", obstacleOf()], "/v1/fleet/suspension", "PUT", { suspended: false });
 
 async function downloadFlightRecord() {
   const button = byId("flight");

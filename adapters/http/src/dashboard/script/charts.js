@@ -51,7 +51,7 @@ const shownSpan = () => Number(byId("span").value) || Infinity;
 const STEPS = [1000, 2000, 5000, 10000, 15000, 30000, 60000, 120000, 300000, 600000, 900000, 1800000, 3600000, 7200000, 21600000, 86400000, 604800000];
 
 // Draws a group's chart in the style of the reports. Returns a function that maps an x coordinate to a time.
-function drawLines(canvas, name) {
+function drawLines(canvas, name, status) {
   const width = canvas.clientWidth;
   const height = canvas.clientHeight;
   const scale = window.devicePixelRatio || 1;
@@ -109,14 +109,16 @@ function drawLines(canvas, name) {
     context.setLineDash([]);
   };
   if (line.length > 0) {
+    // The executors of a group with a problem are not drawn as healthy.
+    const color = ["broken", "differs"].includes(status) ? getComputedStyle(canvas).color : colors.running;
     trace(3);
     context.lineTo(xOf(to), yOf(0));
     context.lineTo(Math.max(xOf(line[start][0]), 0), yOf(0));
     context.globalAlpha = 0.14;
-    context.fillStyle = colors.running;
+    context.fillStyle = color;
     context.fill();
     context.globalAlpha = 1;
-    stroke(3, colors.running, [1.5, 2.5]);
+    stroke(3, color, [1.5, 2.5]);
     stroke(2, colors.ink, []);
     stroke(1, colors.accent, [6, 3]);
   }

@@ -22,22 +22,34 @@ function pollSoon() {
   }
 }
 
-async function poll() {
-  clearTimeout(timer);
-  isPolling = true;
-  shouldPollAgain = false;
-  const began = performance.now();
-  try {
+// The latest request for the fleet's status. Requests take turns, so that an older response never follows a newer one.
+let fleetRequest = Promise.resolve();
+
+// Fetches and renders the fleet's status.
+function refreshFleet({ isNewController = false } = {}) {
+  fleetRequest = fleetRequest.catch(() => {}).then(async () => {
     const fleet = await fetchBody("/v1/fleet");
-    const isNewIncarnation = syncClock(fleet.now);
+    if (isNewController) latest.origin = null;
+    const hasNewClock = syncClock(fleet.now);
     latest.fleet = fleet;
-    if (isNewIncarnation) reloadHistory();
+    if (hasNewClock) reloadHistory();
     markConnected();
     addToLines(fleet);
     showHeader();
     showGroups();
     showPool();
     drawGroups();
+  });
+  return fleetRequest;
+}
+
+async function poll() {
+  clearTimeout(timer);
+  isPolling = true;
+  shouldPollAgain = false;
+  const began = performance.now();
+  try {
+    await refreshFleet();
     if (!document.hidden) {
       await pollExecutors();
       refreshExecutor();

@@ -127,8 +127,8 @@ function renderFacts({ id, group, node, registered, waits, class: name }) {
 
 function renderActions({ id, end, class: name }) {
   const buttons = name === "gone" || end ? [] : [
-    createElement("button", { type: "button", "data-key": "release", title: "Drain and then delete this executor; its group creates a replacement", click: () => release(id) }, "Release"),
-    createElement("button", { type: "button", "data-key": "kill", title: "Delete this executor immediately; its group creates a replacement", click: () => kill(id) }, "Kill"),
+    createElement("button", { type: "button", "data-key": "release", title: "Drain and then delete this executor", click: release }, "Release"),
+    createElement("button", { type: "button", "data-key": "kill", title: "Delete this executor immediately", click: kill }, "Kill"),
   ];
   return createElement("p", { class: "choice" }, ...buttons, createElement("a", { class: "button", "data-key": "past", href: `/past#executor=${id}` }, "Show in history"));
 }
@@ -165,10 +165,22 @@ function renderStateBar(transitions, ends) {
   return line;
 }
 
-const release = (id) => sendAction(`Released ${id}: it will be drained and then deleted.`, `/v1/executors/${id}/release`, "POST");
-
-async function kill(id) {
-  if (await confirmAction(`Kill ${id}?`, "The executor is deleted immediately, and its work in progress is lost. Its group creates a replacement.", "Kill")) {
-    await sendAction(`Killed ${id}.`, `/v1/executors/${id}/kill`, "POST");
-  }
+// Returns a sentence about what would take the place of an executor.
+function describeReplacement(id, name) {
+  const group = latest.fleet.groups[name];
+  if (group === undefined || executorsById.get(id)?.counting === false) return obstacleOf(name) ?? "It is already leaving.";
+  if (group.current > group.desired) return "It is not replaced, because its group has enough executors without it.";
+  return obstacleOf(name) ?? "Its group creates a replacement.";
 }
+
+// Removes the selected executor after a confirmation. `verb` is Release or Kill.
+async function removeExecutor(verb, consequence) {
+  const { id, group } = details;
+  await tryRefreshFleet();
+  const replacement = describeReplacement(id, group);
+  if (!(await confirmAction(`${verb} ${id}?`, `${consequence} ${replacement}`, verb))) return;
+  await sendAction(() => [`Requested the ${verb.toLowerCase()} of ${id}.`, obstacleOf(group)], `/v1/executors/${id}/${verb.toLowerCase()}`, "POST");
+}
+
+const release = () => removeExecutor("Release", "The executor is drained and then deleted.");
+const kill = () => removeExecutor("Kill", "The executor is deleted immediately, and its work in progress is lost.");

@@ -103,7 +103,7 @@ function layOutGrid() {
   const search = byId("search").value.trim();
   const filters = search !== "" || hiddenClasses.size > 0;
   const matchesFilters = (executor) =>
-    executor !== null && !hiddenClasses.has(executor.class) && (executor.id.includes(search) || executor.group.includes(search));
+    executor !== null && !hiddenClasses.has(executor.class) && matchesSearch(search, executor.id, executor.group);
   const groups = [...slotsByGroup].sort(([a], [b]) => (a < b ? -1 : 1)).map(([group, slots]) => [group, filters ? slots.filter(matchesFilters) : slots]);
   const total = groups.reduce((sum, [, slots]) => sum + slots.length, 0);
   const cell = total <= 120 ? 26 : total <= 800 ? 18 : total <= 4000 ? 13 : 10;

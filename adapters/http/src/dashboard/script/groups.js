@@ -22,9 +22,7 @@ function createRow(name) {
     showDraft(row);
   });
   target.addEventListener("keydown", (event) => {
-    if (event.key !== "Escape") return;
-    row.isDraft = false;
-    showGroup(row);
+    if (event.key === "Escape") discardDraft(row);
   });
   row.chart.addEventListener("pointermove", (event) => showTip(event, chartTooltip(row, event.offsetX)));
   row.chart.addEventListener("pointerleave", hideTip);
@@ -45,18 +43,44 @@ function showDraft(row) {
   row.scale.classList.toggle("primary", row.isDraft === true && differs);
 }
 
+// Submits the typed target. If another client has changed the target since the typing began, the user has to confirm.
 async function scale(row, target) {
-  const before = latest.fleet.groups[row.name]?.desired;
-  const [now, then] = [before ?? 0, target].map((count) => pluralize(count, "executor"));
-  if (target >= 100 && target >= 5 * (before ?? 0) && !(await confirmAction(`Scale ${row.name} to ${then}?`, `The current target is ${now}. The new executors are created immediately.`, "Scale"))) return;
-  const done = await sendAction(`Scaled ${row.name} from ${before?.toLocaleString("en")} to ${target.toLocaleString("en")}.`, `/v1/groups/${encodeURIComponent(row.name)}`, "PUT", { target });
-  if (done) row.isDraft = false;
+  const { name } = row;
+  const basis = row.isDraft ? row.basis : null;
+  await tryRefreshFleet();
+  const before = latest.fleet.groups[name]?.desired ?? 0;
+  const [now, then] = [before, target].map((count) => pluralize(count, "executor"));
+  if (basis === null || target === before) {
+    discardDraft(row);
+    showToast(`The target of ${name} is ${now}.`);
+    return;
+  }
+  const isLargeStep = target >= 100 && target >= 5 * before;
+  const current = basis === before ? `The current target is ${now}.` : `While you were typing, the target changed from ${basis.toLocaleString("en")} to ${now}.`;
+  const effect = target > before ? obstacleOf(name) ?? "The new executors are created immediately." : "";
+  if ((isLargeStep || basis !== before) && !(await confirmAction(`Scale ${name} to ${then}?`, `${current} ${effect}`, "Scale"))) return;
+  const describe = () => [`Scaled ${name} from ${before.toLocaleString("en")} to ${target.toLocaleString("en")}.`, target > before && obstacleOf(name)];
+  if (await sendAction(describe, `/v1/groups/${encodeURIComponent(name)}`, "PUT", { target })) discardDraft(row);
+}
+
+function discardDraft(row) {
+  row.isDraft = false;
+  showGroup(row);
 }
 
 async function roll(name) {
+  await tryRefreshFleet();
   const count = latest.fleet.groups[name]?.current ?? 0;
-  if (count > 1 && !(await confirmAction(`Replace all ${pluralize(count, "executor")} of ${name}?`, "Executors are replaced gradually. Each is released once its replacement is healthy.", "Roll"))) return;
-  await sendAction(`Started a rollout of ${name}.`, `/v1/groups/${encodeURIComponent(name)}/roll`, "POST");
+  const effect = obstacleOf(name) ?? "Executors are replaced gradually, within the group's limits for a rollout.";
+  if (count > 1 && !(await confirmAction(`Replace all ${pluralize(count, "executor")} of ${name}?`, effect, "Roll"))) return;
+  await sendAction(() => [describeRollout(name), obstacleOf(name)], `/v1/groups/${encodeURIComponent(name)}/roll`, "POST");
+}
+
+function describeRollout(name) {
+  const { outdated = 0, rolling = 0, keeps_outdated: keepsOutdated } = latest.fleet.groups[name] ?? {};
+  if (outdated + rolling === 0) return `${name} has no executors to replace.`;
+  if (rolling > 0 && obstacleOf(name) === null) return `Started a rollout of ${name}.`;
+  return `${name} has ${pluralize(outdated, "outdated executor")}${keepsOutdated ? ", and keeps them because roll.on_change is false" : " to replace"}.`;
 }
 
 // Returns the reasons why a group has not converged, and other status notes.
@@ -81,10 +105,11 @@ function showGroup(row) {
   const text = [createElement("strong", {}, group.current.toLocaleString("en")), ` of ${group.desired.toLocaleString("en")}`];
   if (group.ready !== group.current) text.push(createElement("span", { class: "soft" }, `${group.ready.toLocaleString("en")} ready`));
   update(row.count, ...text);
-  row.element.dataset.off = String(group.current !== group.desired);
+  row.element.dataset.status = groupStatus(group);
   const why = statusNotes(group);
   update(row.why, ...(why.length > 0 ? why.map((part) => createElement("span", {}, part)) : ["converged"]));
-  if (!row.isDraft && document.activeElement !== row.target) row.target.value = group.desired;
+  if (!row.isDraft && row.target.value !== String(group.desired)) row.target.value = group.desired;
+  if (!row.isDraft) row.basis = group.desired;
   showDraft(row);
   row.canvas.setAttribute("aria-label", `${row.name} over time; now ${group.current} of ${group.desired}`);
 }
@@ -114,7 +139,7 @@ function drawGroups() {
   if (latest.fleet === null) return;
   for (const row of rows.values()) {
     const box = row.element.getBoundingClientRect();
-    if (box.bottom > 0 && box.top < innerHeight) row.timeAt = drawLines(row.canvas, row.name);
+    if (box.bottom > 0 && box.top < innerHeight) row.timeAt = drawLines(row.canvas, row.name, row.element.dataset.status);
   }
 }
 

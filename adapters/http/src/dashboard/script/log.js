@@ -74,6 +74,17 @@ function showLog(note) {
   byId("log-note").textContent = note === "" ? "" : `${capitalize(note)}.`;
   lines.hidden = text === "";
   lines.setAttribute("aria-label", `Log of ${id}`);
-  if (lines.textContent !== text) lines.textContent = text;
-  if (atEnd) lines.scrollTop = lines.scrollHeight;
+  setLogText(lines, text);
+  const selection = getSelection();
+  if (atEnd && (selection.isCollapsed || !lines.contains(selection.anchorNode))) lines.scrollTop = lines.scrollHeight;
+}
+
+// Changes only the start and the end of the text if the rest stays, so that a selection in it stays too.
+function setLogText(element, text) {
+  const node = element.firstChild ?? element.appendChild(document.createTextNode(""));
+  const dropped = text.startsWith(node.data) ? 0 : node.data.indexOf(text.slice(0, 200));
+  if (dropped >= 0 && text.startsWith(node.data.slice(dropped))) {
+    node.deleteData(0, dropped);
+    node.appendData(text.slice(node.length));
+  } else node.data = text;
 }

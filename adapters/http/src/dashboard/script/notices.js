@@ -6,6 +6,10 @@ const PROBLEM_NOTICES = new Set(["refuse", "lost", "raised", "backoff", "halted"
 const EXPECTED_CAUSES = new Set(["completed", "released", "killed", "shrunk", "rolled"]);
 
 let notices = [];
+// The notices of earlier controllers. Their times and executor ids mean something else to the current one.
+let earlierNotices = [];
+// The part of an event id that identifies the controller.
+let noticeEpoch = null;
 let lastEventId = "0";
 let noticeStream = null;
 
@@ -48,7 +52,7 @@ function noticeItem(entry) {
   const [before, executor, after] = formatNotice(notice);
   entry.item = createElement("li", { "data-problem": String(isProblem(notice)) },
     notice.at === undefined ? null : renderWallTime(notice.at, entry.origin),
-    createElement("span", {}, before, executor && createElement("button", { type: "button", class: "plain", click: () => openExecutor(executor) }, executor), after));
+    createElement("span", {}, before, entry.isEarlier ? executor : executor && createElement("button", { type: "button", class: "plain", click: () => openExecutor(executor) }, executor), after));
   return entry.item;
 }
 
@@ -56,7 +60,7 @@ function noticeItem(entry) {
 function showNotices() {
   const onlyProblems = byId("only-problems").checked;
   const list = byId("notices");
-  const shown = notices.filter((entry) => !onlyProblems || isProblem(entry.notice)).slice(-MAX_SHOWN_NOTICES).reverse().map(noticeItem);
+  const shown = [...earlierNotices, ...notices].filter((entry) => !onlyProblems || isProblem(entry.notice)).slice(-MAX_SHOWN_NOTICES).reverse().map(noticeItem);
   if (shown.length === 0) {
     list.replaceChildren(createElement("li", { class: "empty" }, onlyProblems ? "No problems so far." : "No notices yet."));
     return;
@@ -83,12 +87,25 @@ function onNotice(notice) {
   }, 100);
 }
 
+// Sets aside what the page knows about the previous controller, and reads the clock of the new one.
+async function onRestart() {
+  const retired = notices.map(({ notice, origin }) => ({ notice, origin, isEarlier: true }));
+  earlierNotices = [...earlierNotices, ...retired].slice(-MAX_SHOWN_NOTICES);
+  notices = [];
+  closeExecutor();
+  showNotices();
+  await refreshFleet({ isNewController: true });
+}
+
 // Reads server-sent events with fetch, because an EventSource cannot send the token.
 async function streamNotices() {
   const stop = new AbortController();
   noticeStream = stop;
   try {
     const response = await request("/v1/notices", { headers: { Accept: "text/event-stream", "Last-Event-ID": lastEventId }, signal: stop.signal });
+    const epoch = response.headers.get("Last-Event-ID")?.split("-")[0];
+    if (noticeEpoch !== null && epoch !== noticeEpoch) await onRestart();
+    noticeEpoch = epoch;
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
     let buffered = "";
     for (;;) {
@@ -104,6 +121,7 @@ async function streamNotices() {
     }
   } catch {
     // The next poll reopens the stream.
+    stop.abort();
   } finally {
     if (noticeStream === stop) noticeStream = null;
   }

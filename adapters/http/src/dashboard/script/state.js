@@ -17,7 +17,7 @@ const toWallTime = (time, origin = latest.origin) => new Date(origin + time);
 // Maximum drift of the clock origin. A larger jump means that the controller restarted or the machine was suspended.
 const MAX_CLOCK_DRIFT = 5000;
 
-// Records the time of a response. Returns true if it is the first response of a controller incarnation.
+// Records the time of a response. Returns true if its clock differs from that of the previous response.
 function syncClock(now) {
   const origin = Date.now() - now;
   const isNewIncarnation = latest.origin === null || Math.abs(origin - latest.origin) > MAX_CLOCK_DRIFT || now < latest.now;
@@ -26,9 +26,6 @@ function syncClock(now) {
   latest.receivedAt = performance.now();
   return isNewIncarnation;
 }
-
-const pad2 = (number) => String(number).padStart(2, "0");
-const timeOfDay = (date) => `${pad2(date.getHours())}:${pad2(date.getMinutes())}:${pad2(date.getSeconds())}`;
 
 // Renders a time of day, with the date unless it is today. The tooltip shows the controller's clock, which flight records use.
 function renderWallTime(time, origin) {

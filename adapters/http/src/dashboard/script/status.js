@@ -33,12 +33,46 @@ const sumOf = (fleet, field) => Object.values(fleet.groups).reduce((sum, group) 
 
 const isFailure = ({ notice, cause }) => notice === "lost" && CAUSES[causeOf(cause).name]?.[2] === true;
 
-// A fleet counts as failing if it has used half of the default failure budget (FAIL-1) and the latest failure is within this
-// window.
+// A group counts as failing if it has used half of its share of the default failure budget (FAIL-1), and the fleet's latest
+// failure is within this window.
 const RECENT_FAILURE_WINDOW = 300000;
-function isFailing(fleet) {
+function isFailing(group) {
+  if (group.failures < Math.max(3, group.desired)) return false;
   const newest = notices.findLast(({ notice }) => isFailure(notice))?.notice.at ?? -Infinity;
-  return sumOf(fleet, "failures") >= Math.max(3, sumOf(fleet, "desired")) && clockNow() - newest < RECENT_FAILURE_WINDOW;
+  return clockNow() - newest < RECENT_FAILURE_WINDOW;
+}
+
+// Returns the status that gives a group its color.
+function groupStatus(group) {
+  const reasons = Object.keys(group.unmet);
+  if (reasons.some((reason) => NEEDS_ACTION.has(reason))) return "broken";
+  const isBlocked = Object.values(group.unmet).some(({ says }) => says.length > 0);
+  if (isBlocked || isFailing(group) || reasons.includes("suspended") || reasons.includes("no_lease")) return "differs";
+  return reasons.length > 0 || group.current !== group.desired ? "converging" : "well";
+}
+
+// The reasons that keep new executors from starting, each with a clause that says so. The first that applies is shown.
+const OBSTACLES = [
+  ["no_lease", "this driver is standing by"],
+  ["namespace_gone", "the namespace is missing"],
+  ["halted", "the fleet is halted"],
+  ["suspended", "the fleet is suspended"],
+  ["backing_off", "failures make the group back off, except for an occasional attempt"],
+  ["quota", "the quota is exhausted"],
+  ["not_permitted", "the cluster refuses the creates"],
+  ["unreachable", "the cluster is unreachable"],
+  ["max_executors", "the fleet is at its limit"],
+];
+
+// Returns a sentence about what keeps a group from starting executors, or null if nothing does. Without a name, it covers all groups.
+function obstacleOf(name) {
+  const groups = Object.entries(latest.fleet.groups).filter(([other]) => name === undefined || other === name);
+  for (const [reason, clause] of OBSTACLES) {
+    const affected = groups.filter(([, group]) => reason in group.unmet).map(([group]) => group);
+    const where = affected.length === groups.length ? "" : ` in ${affected.slice(0, 4).join(", ")}${affected.length > 4 ? " and other groups" : ""}`;
+    if (affected.length > 0) return `No new executor starts${where} while ${clause}.`;
+  }
+  return null;
 }
 
 // Summarizes the fleet's status as a headline and a sentence. `showReasons` lists the reasons with their remedies, `showFailures`
@@ -53,10 +87,10 @@ function summarizeStatus(fleet, reasons) {
   const since = offTargetFor >= 1000 ? ` for ${formatDuration(offTargetFor)}` : "";
   const count = `${counting.toLocaleString("en")} of ${pluralize(target, "executor")}`;
   if (groups.length === 0) return { status: "converging", sign: "…", headline: "No groups yet.", text: "No desired state has been set." };
-  if (has("halted")) return { status: "broken", sign: "✕", headline: "Halted.", text: `${count}; no new executors are being created.`, showReasons: true, showFailures: true, action: "resume" };
+  if (has("halted")) return { status: "broken", sign: "✕", headline: has("suspended") ? "Halted and suspended." : "Halted.", text: `${count}; no new executors are being created.`, showReasons: true, showFailures: true, action: "resume" };
   if (has("suspended")) return { status: "differs", sign: "‖", headline: "Suspended.", text: "All executors are released until the fleet is unsuspended.", action: "unsuspend" };
   if (has("no_lease")) return { status: "differs", sign: "‖", headline: "Standing by.", text: "", showReasons: true };
-  const showFailures = has("backing_off") || isFailing(fleet);
+  const showFailures = has("backing_off") || groups.some(isFailing);
   const isBlocked = reasons.some(needsAction);
   if (showFailures && !isBlocked) return { status: "differs", sign: "!", headline: "Failing.", text: `${pluralize(sumOf(fleet, "failures"), "recent failure")}; ${count}.`, showFailures };
   const pools = Object.values(fleet.pool?.groups ?? {}).filter((pool) => pool.queued > 0);
@@ -65,6 +99,7 @@ function summarizeStatus(fleet, reasons) {
     const longest = formatDuration(Math.max(...pools.map((pool) => pool.longest_wait_ms)));
     return { status: "differs", sign: "…", headline: "Users are waiting.", text: `The fleet is at target; users have waited up to ${longest} for ${requested}.` };
   }
+  if (fleet.at_target && fleet.problems?.length > 0) return { status: "differs", sign: "!", headline: "At target, with a problem.", text: `${count}.` };
   if (fleet.at_target) return { status: "well", sign: "✓", headline: "At target.", text: target === 0 ? "No executors are desired." : `${pluralize(counting, "executor")} in ${pluralize(groups.length, "group")}.` };
   if (isBlocked) return { status: "broken", sign: "✕", headline: `Not at target${since}.`, text: `${count}.`, showReasons: true, showFailures };
   const queued = groups.reduce((sum, group) => sum + (group.queued ?? 0), 0);
@@ -139,7 +174,7 @@ function showHeader() {
     button.dataset.go = action;
     button.textContent = action === "resume" ? "Resume" : "Unsuspend";
   }
-  byId("suspend").hidden = status === "differs" && action === "unsuspend";
+  byId("suspend").hidden = reasons.some(({ reason }) => reason === "suspended");
   const more = fleet.findings.length - MAX_FINDINGS;
   // If any reason needs action, omit the transient ones.
   const listed = reasons.some(needsAction) ? reasons.filter(needsAction) : reasons;
