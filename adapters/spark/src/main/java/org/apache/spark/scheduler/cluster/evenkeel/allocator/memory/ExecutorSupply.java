@@ -2,6 +2,7 @@ package org.apache.spark.scheduler.cluster.evenkeel.allocator.memory;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -40,7 +41,8 @@ final class ExecutorSupply {
   /** The registered executors that the previous plan has removed. */
   private final List<Executor> planned = new ArrayList<>();
 
-  private int removed;
+  /** The IDs of the registered executors that have been replaced for their size. */
+  private final Set<String> replaced = new HashSet<>();
 
   ExecutorSupply(Options options, ProfileSizes memory, ExecutorSizes sizes) {
     this.options = options;
@@ -63,8 +65,8 @@ final class ExecutorSupply {
   }
 
   /** Returns how many registered executors have been replaced for their size. */
-  int removed() {
-    return removed;
+  int replaced() {
+    return replaced.size();
   }
 
   /** Takes back the removals of the previous plan that the caller has skipped. */
@@ -72,7 +74,7 @@ final class ExecutorSupply {
     for (Executor executor : planned) {
       ExecutorView current = view.executors.get(executor.id);
       if (current != null && current.isActive) {
-        removed--;
+        replaced.remove(executor.id);
         sizes.onKept(executor);
         if (profiles.containsKey(executor.profile)) {
           profiles.get(executor.profile).onKept();
@@ -136,7 +138,7 @@ final class ExecutorSupply {
                 + executor.id
                 + ", because the cluster has given it only "
                 + executor.size);
-        remove(
+        replace(
             executor, "Evenkeel: its pod is too small for its heap or off-heap pool", true, plan);
       }
     }
@@ -162,7 +164,7 @@ final class ExecutorSupply {
           "Replacing executor "
               + executor.id
               + " with a smaller one, because a barrier stage needs more executors than fit at its size");
-      remove(executor, "Evenkeel: smaller executors replace it for a barrier stage", false, plan);
+      replace(executor, "Evenkeel: smaller executors replace it for a barrier stage", false, plan);
     }
   }
 
@@ -205,18 +207,26 @@ final class ExecutorSupply {
       plan.floors.put(profile, decision.floor);
     }
     for (Executor executor : decision.removed) {
-      plan.info(
-          state.demand.tasks > 0
-              ? "Replacing executor " + executor.id + " with a larger one"
-              : "Removing executor " + executor.id + ", which is no longer needed");
-      remove(executor, "Evenkeel: a larger executor replaces it", true, plan);
+      if (decision.isReplaced(executor, state)) {
+        plan.info("Replacing executor " + executor.id + " with a larger one");
+        replace(executor, "Evenkeel: a larger executor replaces it", true, plan);
+      } else {
+        plan.info("Removing executor " + executor.id + ", which is no longer needed");
+        remove(executor, "Evenkeel: it is no longer needed", true, plan);
+      }
     }
+  }
+
+  private void replace(Executor executor, String reason, boolean keepsBlocks, MemoryPlan plan) {
+    if (executor.isRegistered) {
+      replaced.add(executor.id);
+    }
+    remove(executor, reason, keepsBlocks, plan);
   }
 
   private void remove(Executor executor, String reason, boolean keepsBlocks, MemoryPlan plan) {
     sizes.onRemoving(executor);
     if (executor.isRegistered) {
-      removed++;
       planned.add(executor);
       plan.removed.add(new MemoryPlan.Removal(executor.id, reason, keepsBlocks, !executor.isBusy));
     } else {

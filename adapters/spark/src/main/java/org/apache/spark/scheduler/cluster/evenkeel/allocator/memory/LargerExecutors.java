@@ -53,6 +53,12 @@ final class LargerExecutors {
     final List<Executor> removed = new ArrayList<>();
     /** Whether no executor is large enough for the demand, and none will be. */
     boolean isHopeless;
+
+    /** Returns whether a larger executor takes the place of a removed one. Otherwise that one is no longer needed. */
+    boolean isReplaced(Executor executor, State state) {
+      return state.demand.tasks > 0
+          || state.executors.stream().anyMatch(other -> !removed.contains(other) && !executor.size.isAtLeast(other.size));
+    }
   }
 
   /** 0 without dynamic allocation. */

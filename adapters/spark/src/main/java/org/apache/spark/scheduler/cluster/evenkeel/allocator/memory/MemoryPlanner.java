@@ -323,8 +323,8 @@ public final class MemoryPlanner {
               + " with free memory on its node and without local checkpoints)";
     }
     lines.add(outcome);
-    if (supply.removed() > 0) {
-      lines.add("replaced for their size: " + Text.count(supply.removed(), "executor"));
+    if (supply.replaced() > 0) {
+      lines.add("replaced for their size: " + Text.count(supply.replaced(), "executor"));
     }
     if (lastUncured != null) {
       lines.add("the largest size was too small: " + lastUncured);

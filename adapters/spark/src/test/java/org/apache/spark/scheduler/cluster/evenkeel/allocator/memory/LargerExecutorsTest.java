@@ -125,6 +125,19 @@ final class LargerExecutorsTest {
   }
 
   @Test
+  void aLargeExecutorThatIsNoLongerNeededDoesNotCountAsReplaced() {
+    Model model = new Model(1, 0, false);
+    Executor small = model.state.executors.get(0);
+    Executor large = model.create(LARGE);
+    Decision removesLarge = new Decision();
+    removesLarge.removed.add(large);
+    assertFalse(removesLarge.isReplaced(large, model.state));
+    Decision removesSmall = new Decision();
+    removesSmall.removed.add(small);
+    assertTrue(removesSmall.isReplaced(small, model.state));
+  }
+
+  @Test
   void aSparedExecutorGetsAnotherBesideItAlthoughItIsLargeEnough() {
     for (int maxExecutors : List.of(0, 2, 3)) {
       Model model = new Model(2, maxExecutors, true).fail(1);
