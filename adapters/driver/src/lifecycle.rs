@@ -783,7 +783,7 @@ mod tests {
         let mut group = GroupStatus::default();
         group.unmet = BTreeMap::from([(Unmet::NoLease, unfilled)]);
         let mut standby = Status::default();
-        standby.groups = BTreeMap::from([("small".into(), group)]);
+        standby.groups.insert("small".into(), group);
         let options = RunOptions {
             run_for: Some(Span::seconds(1)),
             ..default_options()
@@ -837,7 +837,7 @@ mod tests {
             let mut group = GroupStatus::default();
             group.by_class = BTreeMap::from([(Class::Running, 3)]);
             let mut status = Status::default();
-            status.groups = BTreeMap::from([("small".into(), group)]);
+            status.groups.insert("small".into(), group);
             let options = RunOptions {
                 run_for: Some(Span::seconds(1)),
                 shutdown: Some(shutdown),
@@ -859,7 +859,7 @@ mod tests {
         let busy = group.reasons.entry(Reason::WaitingForTasks).or_default();
         busy.executors = 2;
         let mut status = Status::default();
-        status.groups = BTreeMap::from([("small".into(), group)]);
+        status.groups.insert("small".into(), group);
         let options = RunOptions {
             shutdown: None,
             shutdown_timeout: Span::AUTO,

@@ -131,7 +131,7 @@ pub struct Summary {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use evenkeel_core::plan::{GroupStatus, Unmet};
+    use evenkeel_core::plan::GroupStatus;
     use evenkeel_core::{
         ExecutorId,
         input::Failure,
@@ -223,7 +223,7 @@ mod tests {
         let mut group = GroupStatus::default();
         group.target = 1;
         let mut resumed = at_target;
-        resumed.groups = [("a".into(), group)].into();
+        resumed.groups.insert("a".into(), group);
         tally.record_status(&resumed, Span(15_000));
         assert!(!tally.halted, "the fleet was resumed");
         let summary = tally.summary(true, BTreeMap::from([("create", 2)]));

@@ -103,6 +103,7 @@ const MARKUP: [(&str, &str); 3] = [
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::fs;
 
     #[test]
     fn invalid_bytes_are_reported_with_file_and_line() {

@@ -302,8 +302,11 @@ mod tests {
             (Unmet::Quota, unfilled(10, Some(Time(20_000)))),
             (Unmet::Starting, unfilled(5, None)),
         ]);
-        Arc::make_mut(&mut view.status).groups = BTreeMap::from([
-            ("large".into(), group(5, 5, 0, BTreeMap::new())),
+        Arc::make_mut(&mut view.status).groups = FromIterator::from_iter([
+            (
+                evenkeel::core::Group::from("large"),
+                group(5, 5, 0, BTreeMap::new()),
+            ),
             ("small".into(), group(30, 15, 5, short)),
         ]);
         view.calls = BTreeMap::from([("create", 36), ("list", 1)]);
