@@ -11,7 +11,12 @@ import org.apache.spark.scheduler.cluster.evenkeel.allocator.view.ProfileView;
  */
 public final class IdleTimeout {
   private static final long MIN_MS = 5000;
-  private static final long COMMON_PAUSE_MS = 15_000;
+
+  /**
+   * A removal that comes too early costs more than a start, because Spark requests further
+   * executors for as long as tasks wait. A start therefore counts in full up to this time.
+   */
+  private static final long COMMON_PAUSE_MS = 30_000;
 
   /** A longer start points to an outage instead of the next start's duration. */
   private static final long MAX_MS = 600_000;

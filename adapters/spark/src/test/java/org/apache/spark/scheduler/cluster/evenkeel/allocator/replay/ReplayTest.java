@@ -147,6 +147,14 @@ final class ReplayTest {
   }
 
   @Test
+  void aPauseThatIsShorterThanASlowStartCostsNoExecutor() {
+    Recording recording =
+        new Recording().stage(16, 200, 1).stage(1, 20, 1).stage(16, 10, 1).stage(16, 10, 0);
+    assertTrue(compare(recording, new Assumptions(10_000)).scaleIn.removals > 0);
+    assertEquals(0, compare(recording, new Assumptions(25_000)).scaleIn.removals);
+  }
+
+  @Test
   void theReportSeparatesTheLargestJobAndTheShortJobs() {
     Trace longJob = tail().trace();
     Trace shortJob = new Recording().stage(1, 100, 0).trace();

@@ -33,8 +33,8 @@ final class ScaleInPlannerTest {
     firstRemovals();
     assertEquals(options.sparkIdleTimeoutMs, nowMs);
     assertEquals(
-        List.of(5000L, 15_000L, 30_000L, 600_000L),
-        Stream.of(1000, 40_000, 120_000, 9_000_000)
+        List.of(5000L, 22_000L, 30_000L, 50_000L, 600_000L),
+        Stream.of(1000, 22_000, 40_000, 200_000, 9_000_000)
             .map(IdleTimeout::forStartup)
             .collect(Collectors.toList()));
   }
