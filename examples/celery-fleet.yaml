@@ -4,7 +4,6 @@ kind: Fleet
 metadata:
   name: tasks
 spec:
-  protectBusy: true
   roll: {maxDraining: none}
   template:
     spec:

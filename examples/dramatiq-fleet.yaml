@@ -7,7 +7,6 @@ metadata:
   name: mailer
 spec:
   replicas: 2
-  protectBusy: true
   # On SIGTERM, Dramatiq takes no more messages and finishes those that run.
   drainBy: SIGTERM
   roll: {maxDraining: none}

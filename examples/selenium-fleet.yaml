@@ -1,13 +1,10 @@
 # A Selenium Grid whose sessions survive scale-in, rollouts and node drains. Clients connect to http://selenium-hub:4444.
-# The operator needs the chart's value surviveDrains=true.
 apiVersion: evenkeel.dev/v1alpha1
 kind: Fleet
 metadata:
   name: chromium
 spec:
   replicas: 2
-  surviveDrains: true
-  protectBusy: true
   busyTimeout: 10m
   roll: {maxDraining: none}
   probe:

@@ -1,5 +1,5 @@
 # Temporal workers whose activities survive scale-in, rollouts and node drains. The probe reads a metric of Temporal's SDK.
-# The operator needs the chart's value surviveDrains=true. To start a two-minute activity:
+# To start a two-minute activity:
 #   kubectl exec deploy/temporal -- temporal workflow start --task-queue renders --type Render --input 120
 apiVersion: evenkeel.dev/v1alpha1
 kind: Fleet
@@ -7,8 +7,6 @@ metadata:
   name: renderer
 spec:
   replicas: 2
-  surviveDrains: true
-  protectBusy: true
   # On SIGTERM, worker.py takes no more activities and finishes those that run.
   drainBy: SIGTERM
   roll: {maxDraining: none}

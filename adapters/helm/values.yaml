@@ -3,8 +3,9 @@
 image: ""
 imagePullSecrets: []
 
-# With 2, a standby takes over within about a second after the leader stops, and within 15 seconds after it is lost.
-replicas: 1
+# Every replica answers the webhook. A standby takes over within about a second after the leader stops, and within 15 seconds after
+# it is lost.
+replicas: 2
 
 # Whether to run the Fleets of all other namespaces, instead of those in the release's own. Install such a release in a namespace
 # that only administrators can write to, because its service account may create pods everywhere.
@@ -14,9 +15,13 @@ allNamespaces: false
 # They are kept on uninstall, because other releases need them, and deleting the resource would delete all workers.
 clusterResources: true
 
-# Whether Fleets may set surviveDrains. The operator may then watch all nodes and write PodDisruptionBudgets, with which any Fleet's
-# owner can block the drain of a node. Before you turn this off again, remove the field from all Fleets.
-surviveDrains: false
+# How tasks are protected from evictions. With the first two, any Fleet's owner can delay the drain of a node.
+#   webhook  An eviction drains the worker. This needs a ValidatingWebhookConfiguration.
+#   budget   A standing PodDisruptionBudget blocks all evictions, and the operator moves the workers off cordoned nodes.
+#   none     An eviction interrupts the task.
+drainProtection: webhook
+# What happens to a worker's eviction while no operator answers. Fail refuses it, and Ignore lets it interrupt the task.
+webhookFailurePolicy: Fail
 
 # Whether Fleets may set workloadRef. The operator may then read and scale the Deployments of the namespaces that it serves, and
 # list their HorizontalPodAutoscalers.
@@ -35,7 +40,7 @@ tls:
   caKey: ca.crt
 
 networkPolicy:
-  # Whether only workers may connect to the operator.
+  # Whether only workers may connect to the operator, apart from its webhook.
   enabled: false
   # The peers that may read the metrics, as in a NetworkPolicy's `from`.
   metricsFrom: []

@@ -3,12 +3,14 @@
 
 mod costs;
 mod ends;
+mod evictions;
 mod groups;
 mod harness;
 mod large;
 mod layout;
 mod manual;
 mod observed;
+mod probes;
 mod properties;
 mod purity;
 mod reasons;

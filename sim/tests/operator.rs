@@ -1,7 +1,7 @@
 //! Runs simulated Fleets. `OPERATOR_SEEDS=A..B` selects other seeds. If the range has only one, its
 //! timeline is printed.
 
-use evenkeel_sim::operator::{run, run_basic};
+use evenkeel_sim::operator::{RunResult, run, run_basic, run_with_evictions};
 use std::{collections::BTreeMap, ops::Range};
 
 const DEFAULT_SEEDS: Range<u64> = 0..60;
@@ -15,8 +15,8 @@ pub fn seeds(name: &str, default: Range<u64>) -> Range<u64> {
     from.parse().expect("a number")..to.parse().expect("a number")
 }
 
-#[test]
-fn seeds_break_no_invariant() {
+/// Runs the seeds, which must together include each of the `expected` situations.
+fn check_seeds(run: fn(u64, bool) -> RunResult, expected: &[&str]) {
     let seeds = seeds("OPERATOR_SEEDS", DEFAULT_SEEDS);
     let (mut counts, mut violations) = (BTreeMap::<_, u64>::new(), 0);
     for seed in seeds.clone() {
@@ -33,7 +33,17 @@ fn seeds_break_no_invariant() {
     println!("{counts:?}");
     assert_eq!(violations, 0);
     let is_enough = seeds.end - seeds.start >= DEFAULT_SEEDS.end;
-    for what in [
+    for what in expected {
+        assert!(
+            !is_enough || counts.contains_key(what),
+            "no run had: {what}"
+        );
+    }
+}
+
+#[test]
+fn seeds_break_no_invariant() {
+    let expected = [
         "SIGTERM during a task",
         "SIGTERM during several tasks",
         "busy timeout",
@@ -45,12 +55,18 @@ fn seeds_break_no_invariant() {
         "proxy without worker",
         "recycled program",
         "sidecar crash",
-    ] {
-        assert!(
-            !is_enough || counts.contains_key(what),
-            "no run had: {what}"
-        );
-    }
+    ];
+    check_seeds(run, &expected);
+}
+
+#[test]
+fn seeds_with_evictions_break_no_invariant() {
+    let expected = [
+        "admitted eviction",
+        "eviction during a task",
+        "outdated eviction",
+    ];
+    check_seeds(run_with_evictions, &expected);
 }
 
 /// In these seeds, a process of a pool leaves while its record is being written or removed.

@@ -32,6 +32,10 @@ pub const MAIN_CONTAINER_OVERRIDE: &str = "evenkeel.dev/main-container";
 pub const STATE: &str = "evenkeel.dev/state";
 /// The label that is `true` on a service's pod while it has to leave its node (MOVE).
 pub const DISPLACED: &str = "evenkeel.dev/displaced";
+/// The label that is `true` on a service's pod whose eviction waits for its drain (MOVE).
+pub const EVICTED: &str = "evenkeel.dev/evicted";
+/// The annotation that records in which run a worker has had a sample of its probe's metric.
+pub const SAMPLED_RUN: &str = "evenkeel.dev/sampled-run";
 /// The annotation that is `true` on a service's pod if the pod restarts its containers (SERVICE).
 pub const RESTARTS: &str = "evenkeel.dev/restarts-containers";
 /// The annotation that is `true` on a pod that the operator has created for a template with a probe.

@@ -21,6 +21,7 @@ pub(super) fn complete_view(view: &mut PodView, pod: &Pod) {
         RecordedState::from_name(name)
     });
     view.worker.displaced = pod.metadata.labels.contains_key(labels::DISPLACED);
+    view.worker.evicted = pod.metadata.labels.contains_key(labels::EVICTED);
     view.worker.gate = gate(pod);
     let cost = pod.metadata.annotations.get(DELETION_COST);
     view.worker.deletion_cost = cost.and_then(|cost| cost.parse().ok()).unwrap_or(0);
@@ -88,6 +89,8 @@ fn worker_pod(pod: &Pod) -> WorkerPod {
     worker.token_digest = annotations
         .get(labels::TOKEN_DIGEST)
         .map(|it| (**it).into());
+    let sampled_run = annotations.get(labels::SAMPLED_RUN);
+    worker.sampled_run = sampled_run.and_then(|run| run.parse().ok());
     worker.lacks_token = waiting.any(is_own_secret);
     worker
 }

@@ -25,12 +25,13 @@ Examples:
 
 Workers keep running however the operator ends. Of several operators for one
 namespace, the holder of the Lease evenkeel-operator.leader acts. The key for
-the workers' tokens is generated once, in the Secret evenkeel-operator.
+the workers' tokens and the webhook's certificate are generated once, in the
+Secret evenkeel-operator.
 
 The Helm chart in adapters/helm runs this command inside a cluster.
 
 Exit status:
-  0    the operator was stopped by Ctrl-C or SIGTERM
+  0    the operator was stopped by Ctrl-C or SIGTERM, or has cleaned up
   1    another operator has taken over
   2    invalid usage, or an invalid kubeconfig
   3    the cluster is unreachable, lacks the Fleet resource or denies access";
@@ -77,6 +78,15 @@ pub struct Args {
     /// PEM file containing the CA that new workers receive in $EVENKEEL_CA_PEM
     #[arg(long, value_name = "FILE", value_parser = path_parser(), requires = "tls_listen")]
     tls_ca_file: Option<PathBuf>,
+    /// Serve the webhook that turns evictions into drains on this address, e.g. [::]:7373
+    #[arg(long, value_name = "ADDRESS:PORT", value_parser = parse_address)]
+    webhook_listen: Option<SocketAddr>,
+    /// Without the webhook, give each Fleet a PodDisruptionBudget that blocks all evictions
+    #[arg(long, conflicts_with = "webhook_listen")]
+    standing_budgets: bool,
+    /// Remove the Fleets' finalizers and budgets and exit, after the operator was uninstalled
+    #[arg(long, conflicts_with_all = ["listen", "webhook_listen", "standing_budgets"])]
+    clean_up: bool,
     /// The operator's own pod, which gets the label evenkeel.dev/leader=true while it leads
     #[arg(long, value_name = "POD")]
     leader_pod: Option<String>,
@@ -103,11 +113,26 @@ pub fn crd() -> Exit {
     ))
 }
 
+fn exit(result: Result<(), OperatorError>) -> Result<Exit, CliError> {
+    match result {
+        Ok(()) => Ok(Exit::Success),
+        Err(OperatorError::Setup(message)) => Err(CliError(Exit::Unreachable, message)),
+        Err(error) => Err(CliError(Exit::Failed, error.to_string())),
+    }
+}
+
 /// Runs the operator until it is stopped.
 pub fn operator(args: &Args) -> Result<Exit, CliError> {
     let failed = |error: std::io::Error| CliError(Exit::Failed, error.to_string());
     let runtime = runtime().map_err(failed)?;
+    let connect = async || {
+        let cluster = KubeCluster::connect(&args.kube.flags(), "operator").await;
+        cluster.map_err(|error| error.to_string())
+    };
     let result = runtime.block_on(async {
+        if args.clean_up {
+            return exit(operator::clean_up(connect().await?, args.all_namespaces).await);
+        }
         let mut interrupt = signal(SignalKind::interrupt()).map_err(failed)?;
         let mut terminate = signal(SignalKind::terminate()).map_err(failed)?;
         let stop = async move {
@@ -133,10 +158,11 @@ pub fn operator(args: &Args) -> Result<Exit, CliError> {
                   without a confirmation, unless they have reported to an earlier operator",
             );
         }
-        let cluster = KubeCluster::connect(&args.kube.flags(), "operator").await;
-        let cluster = cluster.map_err(|error| error.to_string())?;
+        let webhook = listen("--webhook-listen", args.webhook_listen)?;
+        let cluster = connect().await?;
         let mut options = Options::default();
         options.all_namespaces = args.all_namespaces;
+        options.standing_budgets = args.standing_budgets;
         (options.pod, options.memory_limit) = (args.leader_pod.clone(), args.memory_limit);
         let serve_metrics = |address| command::start_metrics_server(address, print::log);
         let metrics_server = args.metrics_listen.map(serve_metrics).transpose()?;
@@ -147,11 +173,7 @@ pub fn operator(args: &Args) -> Result<Exit, CliError> {
         }
         let url = args.advertise.as_deref();
         options.url = url.map(|url| url.trim_end_matches('/').to_owned());
-        match operator::run(cluster, listener, tls, options, stop).await {
-            Ok(()) => Ok(Exit::Success),
-            Err(OperatorError::Setup(message)) => Err(CliError(Exit::Unreachable, message)),
-            Err(error) => Err(CliError(Exit::Failed, error.to_string())),
-        }
+        exit(operator::run(cluster, listener, tls, webhook, options, stop).await)
     });
     // Do not wait for a pending DNS lookup.
     runtime.shutdown_background();

@@ -184,6 +184,9 @@ fn field_sections(path: &str, schema: &Value) -> String {
         let Some(description) = field["description"].as_str() else {
             panic!("{path} has no description");
         };
+        if description.starts_with("Deprecated") {
+            continue;
+        }
         let (description, documented_default) =
             (description.rsplit_once("Default: ")).unwrap_or((description, ""));
         let default = match &field["default"] {

@@ -118,7 +118,7 @@ fn deployment_is_imported_as_a_fleet() {
         "apiVersion": "evenkeel.dev/v1alpha1",
         "kind": "Fleet",
         "metadata": {"name": "tasks", "namespace": "shop"},
-        "spec": {"replicas": 8, "protectBusy": true, "template": template,
+        "spec": {"replicas": 8, "template": template,
             "roll": {"maxSurge": 2, "maxUnavailable": 0, "maxDraining": "none"}},
     });
     assert_eq!(evenkeel::file::from_yaml::<Value>(&text, ""), Ok(expected));
@@ -152,7 +152,7 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: tasks}, max
     let labels = json!({"team": "shop", "version": "1.10"});
     let metadata = json!({"name": "tasks", "labels": labels, "annotations": {"owner": "yes"}});
     assert_eq!(fleet["metadata"], metadata);
-    let spec = json!({"minReadySeconds": 20, "protectBusy": true,
+    let spec = json!({"minReadySeconds": 20,
         "roll": {"maxSurge": "50%", "maxUnavailable": "25%", "maxDraining": "none"},
         "template": {"spec": {"containers": [{"name": "worker", "image": "worker:1"}]}}});
     assert_eq!(fleet["spec"], spec);
@@ -360,7 +360,7 @@ fn fleet_examples_have_no_warning_and_no_limit_that_a_deployment_lacks() {
         assert_eq!((code, &*errors), (0, ""), "{name}");
         let spec = &evenkeel_import::documents(&text, "").expect("YAML")[0]["spec"];
         assert_eq!(spec["roll"]["maxDraining"], "none", "{name}");
-        assert_eq!(spec["protectBusy"], true, "{name}");
+        assert!(spec["protectBusy"].is_null(), "{name}");
     }
 }
 

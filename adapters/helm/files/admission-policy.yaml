@@ -114,10 +114,10 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     resourceRules:
-    - apiGroups: ["", evenkeel.dev]
+    - apiGroups: ["", evenkeel.dev, policy]
       apiVersions: ["*"]
       operations: [UPDATE]
-      resources: [pods/status, fleets/status]
+      resources: [pods/status, fleets/status, poddisruptionbudgets/status]
   matchConditions:
   - name: operator
     expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:evenkeel-operator$')
@@ -133,4 +133,43 @@ metadata:
   annotations: {helm.sh/resource-policy: keep}
 spec:
   policyName: operator-token.evenkeel.dev
+  validationActions: [Deny]
+---
+# A webhook can read and refuse any request in the cluster. The operator may therefore only complete the one that the chart installs.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: operator-webhook.evenkeel.dev
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [admissionregistration.k8s.io]
+      apiVersions: ["*"]
+      operations: [UPDATE]
+      resources: [validatingwebhookconfigurations]
+  matchConditions:
+  - name: operator
+    expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:evenkeel-operator$')
+  variables:
+  # The webhooks after and before the request, without the fields that the operator sets.
+  - name: fixed
+    expression: >-
+      [object, oldObject].map(it, it.?webhooks.orValue([]).map(hook, [
+      dyn(hook.name), dyn(hook.?rules), dyn(hook.?namespaceSelector), dyn(hook.?objectSelector), dyn(hook.?failurePolicy),
+      dyn(hook.clientConfig.?url), dyn(hook.clientConfig.?service.?namespace), dyn(hook.clientConfig.?service.?name),
+      dyn(hook.?matchConditions.orValue([]).filter(condition, condition.name != 'fleets'))]))
+  validations:
+  - expression: has(request.userInfo.extra) && size(request.userInfo.extra) > 0 && variables.fixed[0] == variables.fixed[1]
+    reason: Forbidden
+    message: evenkeel-operator may change only its webhook's certificate, path and list of Fleets, and only with its own token
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: operator-webhook.evenkeel.dev
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  policyName: operator-webhook.evenkeel.dev
   validationActions: [Deny]

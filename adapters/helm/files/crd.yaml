@@ -41,7 +41,7 @@ spec:
       type: date
     schema:
       openAPIV3Schema:
-        description: "A set of worker pods. Scale-in and rollouts let busy workers finish their tasks."
+        description: "A set of worker pods. Scale-in, rollouts and evictions let busy workers finish their tasks."
         properties:
           metadata:
             type: object
@@ -166,7 +166,7 @@ spec:
                 - port
                 type: object
               protectBusy:
-                description: "Whether Cluster Autoscaler and Karpenter may evict only idle workers. Takes true or false. Default: false."
+                description: "Deprecated: it has no effect while the operator serves its webhook."
                 type: boolean
               replicas:
                 maximum: 1073741824.0
@@ -183,7 +183,7 @@ spec:
                     pattern: "^(never|0+|([0-9]+(ms|s|m|h))+)$"
                     type: string
                   maxDraining:
-                    description: "While rollouts and node drains have this many workers finishing their tasks, they choose no more busy workers. A number, a percentage of replicas, or none for no limit. Default: 200%."
+                    description: "While rollouts have this many workers finishing their tasks, they choose no more busy workers. A number, a percentage of replicas, or none for no limit. Default: 200%."
                     minimum: 0.0
                     nullable: true
                     pattern: "^([0-9]{1,6}%|none)$"
@@ -195,7 +195,7 @@ spec:
                     pattern: "^[0-9]{1,6}%$"
                     x-kubernetes-int-or-string: true
                   maxUnavailable:
-                    description: "Maximum workers below the target, as a number or a percentage, which is rounded down. Default: 0."
+                    description: "Maximum workers below the target, as a number or a percentage, which is rounded down. Default: 25%."
                     minimum: 0.0
                     nullable: true
                     pattern: "^[0-9]{1,6}%$"
@@ -210,13 +210,13 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - message: "maxSurge may be 0 only if maxUnavailable is not"
-                  rule: "!has(self.maxSurge) || self.maxSurge != 0 || has(self.maxUnavailable) && self.maxUnavailable != 0"
+                  rule: "!has(self.maxSurge) || self.maxSurge != 0 || !has(self.maxUnavailable) || self.maxUnavailable != 0"
               startTimeout:
                 description: "A scheduled pod that neither runs nor registers within this time is a startup failure. Takes a duration (90s, 1h30m), not 0, or never. Default: never."
                 pattern: "^(never|0+|([0-9]+(ms|s|m|h))+)$"
                 type: string
               surviveDrains:
-                description: "Whether a node's drain waits while its workers are replaced and finish their tasks. Node autoscalers then don't consolidate their nodes. Needs the chart's value surviveDrains. Default: false."
+                description: "Deprecated: it has no effect while the operator serves its webhook."
                 type: boolean
               template:
                 description: "The pod template, as in a Deployment. A change starts a rollout. With restartPolicy: Never, a worker that exits is replaced by a new pod. With workloadRef, it may only add labels and annotations."
@@ -3647,6 +3647,9 @@ spec:
               acceptedSpec:
                 description: "The last valid spec as JSON, without replicas. It keeps running while the spec is invalid."
                 type: string
+              allowsEvictions:
+                description: "Whether the pods are annotated so that node autoscalers may evict them, because the webhook protects their tasks."
+                type: boolean
               busyReplicas:
                 description: "Workers that have a task or have not reported recently."
                 type: integer

@@ -1,7 +1,8 @@
 # The operator's permissions in each namespace whose Fleets it runs.
+# It patches only a Fleet's finalizers.
 - apiGroups: [evenkeel.dev]
   resources: [fleets]
-  verbs: [get, list, watch]
+  verbs: [get, list, watch, patch]
 - apiGroups: [evenkeel.dev]
   resources: [fleets/status]
   verbs: [patch]

@@ -1,4 +1,4 @@
-# With surviveDrains, the operator's only permission outside namespaces.
+# With standing budgets, the operator's only permission outside namespaces.
 - apiGroups: [""]
   resources: [nodes]
   verbs: [list, watch]

@@ -21,6 +21,11 @@ spec:
       {{- if .Values.allNamespaces }}
       namespaceSelector: {}
       {{- end }}
+  {{- if eq (include "evenkeel.drainProtection" .) "webhook" }}
+  # No selector matches the API server.
+  - ports:
+    - port: webhook
+  {{- end }}
   {{- with (.Values.networkPolicy).metricsFrom }}
   - ports:
     - port: metrics

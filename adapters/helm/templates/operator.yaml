@@ -1,4 +1,5 @@
 {{- $tls := (.Values.tls).secretName -}}
+{{- $protection := include "evenkeel.drainProtection" . -}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -19,7 +20,7 @@ metadata:
   name: evenkeel-operator
   namespace: {{ .Release.Namespace | quote }}
 spec:
-  replicas: {{ get .Values "replicas" | toString | default "1" }}
+  replicas: {{ get .Values "replicas" | toString | default "2" }}
   # An old operator ends only after a new one has started, so a bad image does no harm.
   strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   minReadySeconds: 2
@@ -63,6 +64,11 @@ spec:
         - --tls-ca-file=/tls/{{ . }}
         {{- end }}
         {{- end }}
+        {{- if eq $protection "webhook" }}
+        - --webhook-listen=[::]:7373
+        {{- else if eq $protection "budget" }}
+        - --standing-budgets
+        {{- end }}
         {{- if .Values.allNamespaces }}
         - --all-namespaces
         {{- end }}
@@ -79,6 +85,9 @@ spec:
         {{- end }}
         {{- if .Values.metrics }}
         - {name: metrics, containerPort: 7371}
+        {{- end }}
+        {{- if eq $protection "webhook" }}
+        - {name: webhook, containerPort: 7373}
         {{- end }}
         livenessProbe:
           httpGet: {path: /healthz, port: http}

@@ -4,16 +4,25 @@ kind: ServiceAccount
 metadata:
   name: evenkeel-operator
   namespace: {{ .Release.Namespace | quote }}
+{{- $protection := include "evenkeel.drainProtection" . }}
 {{- $roles := list (list $kind "evenkeel-operator" "fleet-rules") (list "Role" "evenkeel-operator-secret" "secret-rules") }}
-{{- if .Values.surviveDrains }}
+{{- if or (ne $protection "none") .Values.surviveDrains }}
 {{- $roles = append $roles (list $kind "evenkeel-operator-budgets" "budget-rules") }}
+{{- end }}
+{{- if eq $protection "webhook" }}
+{{- $roles = append $roles (list $kind "evenkeel-operator-evictions" "eviction-rules") }}
+{{- $own := dict "apiGroups" (list "admissionregistration.k8s.io") "resources" (list "validatingwebhookconfigurations") "verbs" (list "get" "patch") }}
+{{- $_ := set $own "resourceNames" (list (printf "evenkeel-operator-%s" .Release.Namespace)) }}
+{{- $roles = append $roles (list "ClusterRole" (printf "evenkeel-operator-webhook-%s" .Release.Namespace) $own) }}
+{{- else if or (eq $protection "budget") .Values.surviveDrains }}
 {{- $roles = append $roles (list "ClusterRole" (printf "evenkeel-operator-nodes-%s" .Release.Namespace) "node-rules") }}
 {{- end }}
 {{- if .Values.workloadRef }}
 {{- $roles = append $roles (list $kind "evenkeel-operator-deployments" "deployment-rules") }}
 {{- end }}
 {{- if .Values.probeSecrets }}
-{{- $roles = append $roles (list $kind "evenkeel-operator-probes" "") }}
+{{- $secrets := dict "apiGroups" (list "") "resources" (list "secrets") "resourceNames" .Values.probeSecrets "verbs" (list "get") }}
+{{- $roles = append $roles (list $kind "evenkeel-operator-probes" $secrets) }}
 {{- end }}
 {{- range $role := $roles }}
 ---
@@ -25,10 +34,10 @@ metadata:
   namespace: {{ $.Release.Namespace | quote }}
   {{- end }}
 rules:
-{{- with index $role 2 }}
-{{ $.Files.Get (printf "files/%s.yaml" .) }}
+{{- if kindIs "string" (index $role 2) }}
+{{ $.Files.Get (printf "files/%s.yaml" (index $role 2)) }}
 {{- else }}
-- {apiGroups: [""], resources: [secrets], resourceNames: {{ toJson $.Values.probeSecrets }}, verbs: [get]}
+- {{ toJson (index $role 2) }}
 {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -89,6 +89,15 @@ def install_operator(options=""):
     sh(f"helm install evenkeel {RELEASE} {options}")
 
 
+def force_delete_fleets():
+    """Deletes all Fleets and their workers, whose tasks may never end."""
+    sh("kubectl delete fleets --all -A --wait=false")
+    for it in get("fleets -A")["items"]:
+        name = "fleet {name} -n {namespace}".format(**it["metadata"])
+        sh(f"""kubectl patch {name} --type=merge -p '{{"metadata": {{"finalizers": null}}}}' || ! kubectl get {name}""")
+    sh("kubectl delete pods -A -l evenkeel.dev/fleet --timeout=5m")
+
+
 def leader():
     """Returns the pod of the operator that leads."""
 

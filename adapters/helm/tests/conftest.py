@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from cluster import install_operator, sh
+from cluster import force_delete_fleets, install_operator
 
 
 def pytest_terminal_summary(terminalreporter):
@@ -23,4 +23,4 @@ def operator():
 @pytest.fixture(autouse=True)
 def delete_fleets():
     yield
-    sh("kubectl delete fleets --all -A --cascade=foreground --timeout=5m")
+    force_delete_fleets()

@@ -136,9 +136,11 @@ class Workload:
         # Otherwise the Deployment would remove its old workers before the new ones have started.
         container["readinessProbe"] = {"tcpSocket": {"port": spec["probe"]["port"]}, "periodSeconds": 1}
         spec |= {"replicas": REPLICAS, "template": {"metadata": {"labels": labels}, "spec": pod}}
+        limits = {"maxSurge": "25%", "maxUnavailable": 0}
+        spec["roll"] |= limits
         self.manifest = manifest(fleet["apiVersion"], "Fleet", kind, spec=spec)
         if kind == "deployment":
-            strategy = {"rollingUpdate": {"maxSurge": "25%", "maxUnavailable": 0}}
+            strategy = {"rollingUpdate": limits}
             spec = {"replicas": REPLICAS, "template": spec["template"], "selector": {"matchLabels": labels}, "strategy": strategy}
             self.manifest = manifest("apps/v1", "Deployment", kind, spec=spec)
         #: When each release was applied, and when all its workers were Ready.
@@ -262,7 +264,7 @@ def main() -> None:
     parser.add_argument("--seed", type=int, default=1, help="the seed of the tasks' durations")
     parser.add_argument("--example", choices=ENGINES, help="the only example to run")
     args = parser.parse_args()
-    install_operator("--set surviveDrains=true")
+    install_operator()
     columns = ["example", "workload", "tasks", "cut off", "old release, in all", "after the handover", "chosen", "kept"]
     print("|", " | ".join(columns), "|\n|" + " --- |" * len(columns), flush=True)
     problems = [problem for example in ([args.example] if args.example else ENGINES) for problem in compare(example, args.seed)]

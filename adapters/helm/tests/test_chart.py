@@ -2,13 +2,15 @@
 
 import json
 
-from cluster import RELEASE, apply, busybox, fleet, get, kill_operator, leader, pods, sh, until, wait_for
+from cluster import RELEASE, apply, busybox, fleet, force_delete_fleets, get, kill_operator, leader, pods, sh, until, wait_for
 
 SERVER = "mkdir /tmp/www; echo idle >/tmp/www/state; exec httpd -f -p 8080 -h /tmp/www"
 REPORTER = """while sleep 2; do
   wget -qO- --post-data= --header "Authorization: Bearer $EVENKEEL_EXECUTOR_TOKEN" \
     "$EVENKEEL_URL/v1/executors/$EVENKEEL_EXECUTOR_ID/work?state=idle" | grep -q stop && exit
 done"""
+CHECK_WEBHOOK = """echo '{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "evenkeel-exec-0-0"}}' |
+  kubectl create --raw '/api/v1/namespaces/default/pods/evenkeel-exec-0-0/eviction?dryRun=All' -f -"""
 
 
 def can_operator(request):
@@ -124,7 +126,9 @@ def test_operator_has_no_other_permissions():
         "list secrets",
         "create secrets -n kube-system",
         "get secret/other",
-        "patch fleets",
+        "create fleets",
+        "delete fleets",
+        "patch validatingwebhookconfiguration/other",
         "create roles",
         "create serviceaccounts",
         "get nodes",
@@ -140,12 +144,17 @@ def test_upgrade_and_reinstall_keep_workers_and_their_tokens():
     until("the upgraded operator accepts the token", lambda: report_status(kept, kept) == 200)
     sh(f"helm upgrade evenkeel {RELEASE} --force-replace --server-side=false")
     until("the replaced operator accepts the token", lambda: report_status(kept, kept) == 200)
+    until("the webhook answers", lambda: "reachable" in sh(f"{CHECK_WEBHOOK} 2>&1 || true"))
     sh("helm uninstall evenkeel --wait --timeout 5m")
     assert sh("kubectl get deployments,roles,serviceaccounts -o name").count("evenkeel") == 0
+    assert not get("validatingwebhookconfigurations")["items"] and not get("pdb")["items"]
+    assert "finalizers" not in get("fleet kept")["metadata"]
     # Other releases still need the roles of the Fleets' users.
     assert get("clusterrole evenkeel-edit")
     sh(f"helm install evenkeel {RELEASE}")
     until("the reinstalled operator accepts the token", lambda: report_status(kept, kept) == 200)
+    until("the Fleet has its finalizer again", lambda: "finalizers" in get("fleet kept")["metadata"])
+    until("the webhook answers", lambda: "reachable" in sh(f"{CHECK_WEBHOOK} 2>&1 || true"))
     assert pods("kept") == before
 
 
@@ -189,7 +198,8 @@ def test_new_workers_report_over_tls_and_old_ones_as_before(tmp_path):
     (peer,) = get("networkpolicy evenkeel-operator")["spec"]["ingress"][0]["from"]
     (label,) = [term["key"] for term in peer["podSelector"]["matchExpressions"]]
     assert label in get(f"pod {pods('secure')[0]}")["metadata"]["labels"]
-    sh(f"kubectl delete fleets --all; helm upgrade evenkeel {RELEASE} --set networkPolicy.enabled=false")
+    force_delete_fleets()
+    sh(f"helm upgrade evenkeel {RELEASE} --set networkPolicy.enabled=false")
 
 
 def test_second_release_runs_under_restricted_pod_security():
@@ -202,6 +212,15 @@ def test_second_release_runs_under_restricted_pod_security():
     assert get("clusterrole evenkeel-edit")
 
 
+def test_namespace_with_its_own_operator_can_be_deleted():
+    sh(f"helm install evenkeel {RELEASE} -n third --create-namespace --set clusterResources=false")
+    apply(fleet("doomed", busybox(REPORTER)), namespace="third")
+    for condition in ["Reporting", "DrainProtection"]:
+        wait_for(condition, "doomed", "third")
+    sh("kubectl delete namespace third --timeout=5m")
+    sh("kubectl delete validatingwebhookconfiguration evenkeel-operator-third")
+
+
 def test_token_is_valid_only_for_its_own_fleet_in_all_namespaces():
     sh(f"helm upgrade evenkeel {RELEASE} --set allNamespaces=true")
     sh("kubectl create namespace east; kubectl create namespace west")
@@ -210,9 +229,11 @@ def test_token_is_valid_only_for_its_own_fleet_in_all_namespaces():
         apply(fleet(name, busybox(REPORTER)), namespace=namespace)
     for name, namespace in fleets:
         wait_for("Reporting", name, namespace)
+        wait_for("DrainProtection", name, namespace)
     assert [report_status(fleets[0], receiver) for receiver in fleets] == [200, 401, 401]
     # A pod in the operator's namespace could use its cluster-wide service account.
     wait_for("Stalled", "own")
     assert not pods("own")
     assert not can_operator("get secret/evenkeel-operator -n east")
-    sh(f"kubectl delete fleets --all -A; helm upgrade evenkeel {RELEASE} --set allNamespaces=false")
+    force_delete_fleets()
+    sh(f"helm upgrade evenkeel {RELEASE} --set allNamespaces=false")

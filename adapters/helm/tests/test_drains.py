@@ -1,6 +1,6 @@
 """Drains three real nodes in turn, under a Fleet and two Deployments whose workers always have a task and die on SIGTERM.
 
-It prints the figures behind the table of node drains in docs/comparison.md.
+It prints the figures behind the table of node drains in docs/comparison.md. Another test drains the operator's node under Celery.
 """
 
 import subprocess
@@ -8,7 +8,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from statistics import median
 
-from cluster import RELEASE, apply, busybox, fleet, get, kill_operator, manifest, running, sh, until, wait_for
+import pytest
+
+from celery_workers import Queue, redis_server
+from cluster import RELEASE, apply, busybox, fleet, get, kill_operator, leader, manifest, running, sh, until, wait_for
 
 REPLICAS, TASK_SECONDS = 3, 30
 WORKER = f"""trap 'exit 1' TERM
@@ -45,23 +48,17 @@ def template(app, records):
     return {"metadata": {"labels": {"app": app}}, "spec": pod}
 
 
-def start(records):
+def start(records, protection):
     probe = {"port": 8080, "path": "/status", "json": "task", "drain": {"path": "/cgi-bin/drain"}}
-    workers = fleet("fleet", None, replicas=REPLICAS, surviveDrains=True, probe=probe)
+    workers = fleet("fleet", None, replicas=REPLICAS, probe=probe)
     workers["spec"]["template"] = template("fleet", records)
     apply(workers)
     for app in APPS[:2]:
         selector = {"selector": {"matchLabels": {"app": app}}}
         apply(manifest("apps/v1", "Deployment", app, spec=selector | {"replicas": REPLICAS, "template": template(app, records)}))
         sh(f"kubectl rollout status deployment/{app}")
-    apply(
-        manifest(
-            "policy/v1",
-            "PodDisruptionBudget",
-            "prestop",
-            spec={"maxUnavailable": 1, "selector": {"matchLabels": {"app": "prestop"}}},
-        )
-    )
+    for app in ["prestop", "fleet"] if protection == "webhook" else ["prestop"]:
+        sh(f"kubectl create pdb {app} --selector=app={app} --max-unavailable=1")
     for condition in ["Ready", "DrainProtection"]:
         wait_for(condition, "fleet")
 
@@ -87,7 +84,8 @@ def lowest_capacity(app, events):
     return min(counts[counts.index(REPLICAS) :])
 
 
-def test_drains_interrupt_no_task_and_cost_no_capacity(tmp_path):
+@pytest.mark.parametrize(("protection", "capacity"), [("budget", REPLICAS), ("webhook", REPLICAS - 1)])
+def test_drains_interrupt_no_task(tmp_path, protection, capacity):
     def records(app, kind):
         lines = [line.split() for line in (tmp_path / app).read_text().splitlines()]
         return [{"pod": pod, "node": node, "time": int(at)} for event, pod, node, at in lines if event == kind]
@@ -97,8 +95,8 @@ def test_drains_interrupt_no_task_and_cost_no_capacity(tmp_path):
         subprocess.run(["kubectl", "drain", node, f"--pod-selector=app={app}", "--timeout=5m"], check=True, capture_output=True)
         return began, time.time()
 
-    sh(f"helm upgrade evenkeel {RELEASE} --set surviveDrains=true")
-    start(tmp_path)
+    sh(f"helm upgrade evenkeel {RELEASE} --set drainProtection={protection}")
+    start(tmp_path, protection)
     nodes = [node["metadata"]["name"] for node in get("nodes")["items"]]
     assert len(nodes) == 3
     durations, lags = {app: [] for app in APPS}, []
@@ -106,7 +104,8 @@ def test_drains_interrupt_no_task_and_cost_no_capacity(tmp_path):
         for node in nodes:
             drains = {app: pool.submit(drain, app, node) for app in APPS}
             until("the Fleet names a worker", lambda node=node: f"on node {node} waits" in sh("kubectl get fleet fleet -o yaml"))
-            if node == nodes[1]:
+            # Until the kubelet has noticed a killed operator, an eviction that reaches it aborts the drain.
+            if node == nodes[1] and protection == "budget":
                 kill_operator()
             for app in APPS:
                 began, ended = drains[app].result()
@@ -120,7 +119,42 @@ def test_drains_interrupt_no_task_and_cost_no_capacity(tmp_path):
         results[app] = started - finished, lowest_capacity(app, (tmp_path / "events").read_text())
         print(f"{app}: interrupted tasks and lowest capacity {results[app]}, median drain {median(durations[app]):.0f} s")
     print("the Fleet's drains ended", [round(lag) for lag in lags], "s after their last task")
-    sh("kubectl delete deployments,poddisruptionbudgets plain prestop --ignore-not-found")
+    sh("kubectl delete deployments,poddisruptionbudgets plain prestop fleet --ignore-not-found")
     assert results["plain"][0] >= len(nodes)
-    assert results["fleet"] == (0, REPLICAS)
+    assert results["fleet"] == (0, capacity)
     assert max(lags) <= 15
+
+
+def test_drain_of_the_leaders_node_interrupts_no_celery_task(tmp_path):
+    """The workers' grace period is 1 s, so an eviction that is admitted would kill a task."""
+
+    def submit_and_check(check):
+        for _ in range(4 - queue.broker.llen("celery")):
+            queue.submit(f"task-{len(queue.submitted)}", seconds=20)
+        return check()
+
+    sh(f"helm upgrade evenkeel {RELEASE} --reset-values")
+    with redis_server(tmp_path):
+        queue, first_leader = Queue(), leader()
+        node = first_leader["spec"]["nodeName"]
+        # Two of the workers run on the leader's node.
+        others = f"-l kubernetes.io/hostname!={node}"
+        sh(f"kubectl cordon {others}")
+        apply(fleet("tasks", queue.worker_pod(grace_seconds=1), replicas=2))
+        for condition in ["Ready", "Reporting", "DrainProtection"]:
+            wait_for(condition, "tasks")
+        evicted = {pod["metadata"]["name"] for pod in get("pods -l evenkeel.dev/fleet")["items"]}
+        sh(f"kubectl uncordon {others}; kubectl scale fleet/tasks --replicas=3")
+        until("all have a task", lambda: submit_and_check(lambda: len({it["pod"] for it in queue.events("started")}) == 3))
+        began = time.time()
+        with running("kubectl", "drain", node, "--timeout=5m") as drain:
+            until("the drain has ended", lambda: submit_and_check(lambda: drain.poll() is not None))
+        ended = time.time()
+        sh(f"kubectl uncordon {node}")
+        assert drain.returncode == 0
+        assert leader()["metadata"]["name"] != first_leader["metadata"]["name"]
+        queue.finish(*queue.submitted)
+        queue.assert_each_task_ran_once()
+        last = max(it["time"] for it in queue.events("finished") if it["pod"] in evicted)
+    print(f"the drain took {ended - began:.0f} s, and ended {ended - last:.1f} s after the last of its tasks")
+    assert began < last and ended - last <= 15

@@ -15,12 +15,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from cluster import RELEASE, ROOT, apply, get, pods, running, sh, until, wait_for, with_host_programs
-
-
-@pytest.fixture(scope="module", autouse=True)
-def permissions():
-    sh(f"helm upgrade evenkeel {RELEASE} --set surviveDrains=true")
+from cluster import ROOT, apply, get, pods, running, sh, until, wait_for, with_host_programs
 
 
 @pytest.fixture(autouse=True)

@@ -49,9 +49,8 @@ pub fn convert(
         copy_deployment_fields(&workload["spec"], &mut spec);
         omitted.retain(|key| key != "config.healthy_after");
     }
-    // Kubernetes' own controllers have no such limit, and node autoscalers may move their pods.
+    // Kubernetes' own controllers have no such limit.
     spec["roll"]["maxDraining"] = "none".into();
-    spec["protectBusy"] = true.into();
     for key in omitted {
         // Name the field of the input, which the fleet file has in a comment.
         let last = format!("{}: ", key.rsplit('.').next().unwrap_or_default());

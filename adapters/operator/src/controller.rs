@@ -85,7 +85,7 @@ impl Controller {
             cluster: cluster.direct(),
             events: publisher.events.clone(),
         };
-        let drains = Drains::new(pods.clone(), json!(owner), stored.may_have_budget());
+        let drains = Drains::new(pods.clone(), json!(owner), stored);
         let hooks = Hooks::new(pods.clone(), &key);
         let cluster = cluster.during(context.term.clone(), owner.clone(), hooks.clone());
         let mut sources = stored.sources();
@@ -306,8 +306,8 @@ impl Controller {
     }
 
     pub async fn finish_probe(&mut self, probed: Probed) {
-        let (handle, samples) = (self.fleet.handle(), &mut self.sources.samples);
-        self.prober.finish(handle, probed, samples).await;
+        let probes = (&mut self.sources, self.spec.probe.as_ref());
+        (self.prober.finish(self.fleet.handle(), probed, probes)).await;
     }
 
     fn old_release(&self, snapshot: &Snapshot) -> OldRelease {
@@ -378,6 +378,7 @@ impl Controller {
             crashing_pod: crashing.map(|id| self.hooks.pods.name(id)),
             probe_error: self.prober.error(),
             drains: self.drains.status.clone(),
+            allows_evictions: self.drains.allows_evictions,
             refused: (self.endpoint.refused()).map(|(id, cause)| (self.hooks.pods.name(id), cause)),
             lease_error: self.hooks.pods.cluster.lease_refusal(),
         }

@@ -12,6 +12,9 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Value, json};
 use std::borrow::Cow;
 
+/// The description of the fields that the webhook has replaced.
+const DEPRECATED: &str = "Deprecated: it has no effect while the operator serves its webhook.";
+
 /// Returns the CustomResourceDefinition.
 #[must_use]
 pub fn definition() -> Value {
@@ -26,7 +29,7 @@ impl JsonSchema for FleetResource {
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
         json_schema!({
             "type": "object",
-            "description": "A set of worker pods. Scale-in and rollouts let busy workers finish their tasks.",
+            "description": "A set of worker pods. Scale-in, rollouts and evictions let busy workers finish their tasks.",
             "required": ["spec"],
             "properties": {
                 "metadata": {"type": "object"},
@@ -117,7 +120,7 @@ fn amount_schema(description: &str) -> Value {
 
 fn roll_schema() -> Value {
     let mut max_draining = amount_schema(
-        "While rollouts and node drains have this many workers finishing their tasks, they choose no \
+        "While rollouts have this many workers finishing their tasks, they choose no \
         more busy workers. A number, a percentage of replicas, or none for no limit. Default: 200%.",
     );
     max_draining["pattern"] = "^([0-9]{1,6}%|none)$".into();
@@ -128,14 +131,14 @@ fn roll_schema() -> Value {
             "maxSurge": amount_schema("Maximum workers above the target, as a number or a percentage, \
                 which is rounded up. Draining workers don't count. Default: 25%."),
             "maxUnavailable": amount_schema("Maximum workers below the target, as a number or a \
-                percentage, which is rounded down. Default: 0."),
+                percentage, which is rounded down. Default: 25%."),
             "maxDraining": max_draining,
             "waitForReports": field("boolean", "Whether a new worker must report before it replaces an \
                 old one, if any worker reports, and before it replaces a pod of the Deployment in \
                 workloadRef. Default: true."),
         },
         "x-kubernetes-validations": [{
-            "rule": "!has(self.maxSurge) || self.maxSurge != 0 || has(self.maxUnavailable) && self.maxUnavailable != 0",
+            "rule": "!has(self.maxSurge) || self.maxSurge != 0 || !has(self.maxUnavailable) || self.maxUnavailable != 0",
             "message": "maxSurge may be 0 only if maxUnavailable is not",
         }],
     })
@@ -218,9 +221,7 @@ pub(super) fn spec_schema() -> Value {
                     each pod. PodAddress: with a token in the pod, which is valid only from the pod's IP \
                     address. Default: Secret.",
             },
-            "surviveDrains": field("boolean", "Whether a node's drain waits while its workers are replaced \
-                and finish their tasks. Node autoscalers then don't consolidate their nodes. Needs the \
-                chart's value surviveDrains. Default: false."),
+            "surviveDrains": field("boolean", DEPRECATED),
         },
     });
     for setting in settings().filter(|setting| !setting.is_amount()) {
@@ -252,6 +253,7 @@ fn setting_schema(setting: &Setting) -> Value {
     let description = description.replace("With self_reporting, how", "How");
     let description = with_spec_names(&description).replace("executor", "worker");
     match takes {
+        _ if setting.is_deprecated() => field("boolean", DEPRECATED),
         "`true` or `false`" => field("boolean", &description),
         "a whole number" => json!({"type": "integer", "minimum": 0, "description": description}),
         "a whole number, or `none`" => {
@@ -303,6 +305,8 @@ fn status_schema() -> Value {
                 "description": "For the metric of each probe, the hashes of the templates whose workers have had \
                     a sample of it.",
             },
+            "allowsEvictions": field("boolean", "Whether the pods are annotated so that node autoscalers \
+                may evict them, because the webhook protects their tasks."),
             "probedTemplates": {
                 "type": "object", "additionalProperties": probe_schema(),
                 "description": "The probe of each template, by the template's \

@@ -3,6 +3,7 @@
 use super::{
     Context,
     budget::Update,
+    finalizer,
     resource::{FleetResource, Key, Lenient, collection},
     runner,
 };
@@ -19,7 +20,7 @@ use kube::{
 };
 use serde::de::IgnoredAny;
 use std::{
-    collections::{HashMap, HashSet},
+    collections::{BTreeSet, HashMap, HashSet},
     pin::pin,
     sync::Arc,
     time::Duration,
@@ -101,6 +102,11 @@ impl Fleets {
                     self.runners.retain(|_, runner| !runner.task.is_finished());
                     let references = &self.context.workloads.references;
                     references.send_if_modified(References::complete);
+                    if let Some(webhook) = &self.context.webhook {
+                        let running = self.runners.iter().filter(|(_, it)| it.updates.is_some());
+                        let keys = running.map(|(key, _)| key.clone());
+                        webhook.fleets.send_replace(Some(keys.collect()));
+                    }
                 }
                 Ok(Event::Apply(Lenient(fleet))) => self.update(fleet),
                 Ok(Event::Delete(Lenient(fleet))) => self.stop(&fleet.key()),
@@ -115,7 +121,7 @@ impl Fleets {
 
     fn update(&mut self, fleet: FleetResource) {
         let key = fleet.key();
-        if fleet.metadata.deletion_timestamp.is_some() {
+        if fleet.is_deleted() && !fleet.has_finalizer() {
             return self.stop(&key);
         }
         let held = fleet.status.as_ref().and_then(|it| it.workload.as_ref());
@@ -134,6 +140,7 @@ impl Fleets {
                 return;
             }
         }
+        self.register(|fleets| fleets.insert(key.clone()));
         // An earlier Fleet of this name must have released its Lease first.
         let previous = self.runners.remove(&key).map(|runner| runner.task);
         let (updates, receiver) = watch::channel(Arc::new(update));
@@ -142,7 +149,8 @@ impl Fleets {
             if let Some(previous) = previous {
                 let _ = previous.await;
             }
-            runner::run(context, receiver).await;
+            let run = |updates| runner::run(context.clone(), updates);
+            finalizer::guard(&context, receiver, run).await;
         };
         let span = tracing::info_span!(target: "evenkeel::operator::fleets", "operator", namespace = %key.0, name = %key.1);
         let (updates, task) = (
@@ -152,8 +160,16 @@ impl Fleets {
         self.runners.insert(key, Runner { updates, task });
     }
 
-    /// Stops a Fleet's runner. Garbage collection deletes its pods.
+    /// Changes the Fleets that the webhook protects, once all have been listed.
+    fn register(&self, change: impl FnOnce(&mut BTreeSet<Key>) -> bool) {
+        if let Some(webhook) = &self.context.webhook {
+            (webhook.fleets).send_if_modified(|fleets| fleets.as_mut().is_some_and(change));
+        }
+    }
+
+    /// Stops a Fleet's runner. Garbage collection deletes the pods that are left.
     fn stop(&mut self, key: &Key) {
+        self.register(|fleets| fleets.remove(key));
         lock(&self.context.budget).release(key);
         if let Some(runner) = self.runners.get_mut(key) {
             runner.updates = None;

@@ -2,6 +2,7 @@
 
 use super::{
     credentials::{Credentials, Identity},
+    drains::annotations,
     gates::Gates,
     pod_env,
     pods::Pods,
@@ -67,6 +68,9 @@ impl Hooks {
         };
         pod["metadata"]["labels"][labels::STATE] = state.name().into();
         pod_env::add_origin_to_urls(&mut pod);
+        if self.pods.context.webhook.is_some() {
+            annotations::allow_evictions(&mut pod);
+        }
         if self.pods.context.options.url.is_some() {
             self.credentials.apply(policy.identity, id, &mut pod);
         }

@@ -7,6 +7,7 @@
 //! This crate serves the `evenkeel` command, and is not a stable API.
 
 mod budget;
+mod clean_up;
 mod client;
 mod controller;
 mod crash_loop;
@@ -15,6 +16,7 @@ mod credentials;
 mod drains;
 mod dry_run;
 mod events;
+mod finalizer;
 mod fleet_thread;
 mod fleets;
 mod gates;
@@ -42,6 +44,7 @@ mod status;
 mod tls;
 mod token_key;
 mod validate;
+mod webhook;
 mod wording;
 mod worker_api;
 mod workload;
@@ -56,7 +59,7 @@ pub use workload::{adapt_template, takeover_warnings};
 
 use self::{
     fleet_thread::FleetThread, lanes::Lanes, leader::Leader, starting::StartingSlots,
-    worker_api::Registry,
+    webhook::Webhook, worker_api::Registry,
 };
 use evenkeel_core::Time;
 use evenkeel_kube::{
@@ -72,11 +75,16 @@ use tokio::{
     net::TcpListener,
     runtime::Handle,
     sync::watch,
-    time::{Instant, timeout},
+    time::{Instant, sleep, timeout},
 };
 
 /// How long writes in flight may take at shutdown before the leader Lease is released.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long the webhook still answers at shutdown, until its Service no longer has this endpoint. A
+/// refused connection would abort `kubectl drain`.
+const WEBHOOK_LINGER: Duration = Duration::from_secs(5);
+/// How long the last operator of a deleted namespace may take to clean up.
+const CLEAN_UP_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Options of the operator.
 #[derive(Clone, Debug, Default)]
@@ -88,6 +96,8 @@ pub struct Options {
     pub url: Option<String>,
     /// The operator's own pod, if it is to have the label `evenkeel.dev/leader` while it leads.
     pub pod: Option<String>,
+    /// Whether every Fleet gets a budget that blocks all evictions. The webhook takes precedence.
+    pub standing_budgets: bool,
     /// The memory that the operator may use, in bytes. Defaults to the limit of its container.
     pub memory_limit: Option<u64>,
     /// Called with the namespace and the name of a Fleet that is gone, so that its metrics can be
@@ -123,12 +133,19 @@ struct Context {
     starting: StartingSlots,
     budget: Mutex<budget::Budget>,
     drains: drains::Watches,
+    webhook: Option<Arc<Webhook>>,
     workloads: workload::Workloads,
     lanes: Lanes,
     started_at: Instant,
 }
 
 impl Context {
+    /// Returns whether the Fleets of a namespace must not run, because their pods could use a
+    /// cluster-wide operator's service account and its token key.
+    fn is_forbidden_namespace(&self, namespace: &str) -> bool {
+        self.options.all_namespaces && namespace == self.namespace
+    }
+
     /// Returns the time for the operator's decisions about workers.
     fn now(&self) -> Time {
         let elapsed = self.started_at.elapsed().as_millis();
@@ -136,8 +153,21 @@ impl Context {
     }
 }
 
+/// Removes the finalizers and the disruption budgets of the Fleets in the namespace of `cluster`, or
+/// in all namespaces, after their operator was uninstalled.
+///
+/// # Errors
+/// Fails if a request does.
+pub async fn clean_up(cluster: KubeCluster, all_namespaces: bool) -> Result<(), OperatorError> {
+    let scope = (!all_namespaces).then(|| cluster.namespace().to_owned());
+    let objects = Objects::new(Arc::new(cluster));
+    let result = clean_up::run(&objects, scope.as_deref()).await;
+    result.map_err(|error| OperatorError::Setup(format!("cannot clean up: {error}")))
+}
+
 /// Runs the operator in the namespace of `cluster` until `stop` resolves. Workers report to
-/// `listener` or `tls`. They keep running however the operator ends.
+/// `listener` or `tls`, and the API server asks `webhook_listener` about their evictions. They keep
+/// running however the operator ends.
 ///
 /// # Errors
 /// Fails if the Fleets or the token key cannot be read at startup, or if leadership is lost.
@@ -145,6 +175,7 @@ pub async fn run(
     cluster: KubeCluster,
     listener: Option<TcpListener>,
     tls: Option<Tls>,
+    webhook_listener: Option<TcpListener>,
     options: Options,
     stop: impl Future<Output = ()>,
 ) -> Result<(), OperatorError> {
@@ -159,14 +190,19 @@ pub async fn run(
     let setup = async {
         fleets::check_access(&objects, scope.as_deref()).await?;
         let token_key = token_key::load(&objects, &namespace).await?;
+        let webhook = match &webhook_listener {
+            Some(listener) => Some(Arc::new(Webhook::new(cluster.clone(), listener).await?)),
+            None => None,
+        };
         let cluster = cluster.clone();
         let requests = thread
             .runtime
             .spawn(async move { cluster.reconnect().await });
         let requests = requests.await.map_err(|error| error.to_string())?;
-        Ok::<_, String>((token_key, requests.map_err(|error| error.to_string())?))
+        let requests = requests.map_err(|error| error.to_string())?;
+        Ok::<_, String>((token_key, webhook, requests))
     };
-    let (token_key, requests) = tokio::select! {
+    let (token_key, webhook, requests) = tokio::select! {
         result = setup => result.map_err(OperatorError::Setup)?,
         () = &mut stop => return Ok(()),
     };
@@ -186,6 +222,7 @@ pub async fn run(
         ca: tls.as_ref().and_then(Tls::ca),
         starting: StartingSlots::new(),
         drains: drains::Watches::new(),
+        webhook: webhook.clone(),
         workloads: workload::Workloads::new(),
         lanes: Lanes::new(&requests),
         started_at: Instant::now(),
@@ -193,6 +230,14 @@ pub async fn run(
     let server = listener.map(|listener| worker_api::serve(listener, context.registry.clone()));
     let server = server.map(|server| thread.runtime.spawn(server));
     let tls_server = tls.map(|tls| thread.runtime.spawn(tls.serve(context.registry.clone())));
+    let webhook_server = webhook.clone().zip(webhook_listener);
+    let webhook_server = webhook_server.map(|(it, listener)| tokio::spawn(it.serve(listener)));
+    let register_webhook = async {
+        match &webhook {
+            Some(webhook) => webhook.register().await,
+            None => std::future::pending().await,
+        }
+    };
     let label_own_pod = async {
         match &context.options.pod {
             Some(pod) => leader_label::hold(&objects, &context.namespace, pod).await,
@@ -203,6 +248,7 @@ pub async fn run(
         leader.acquire().await;
         tokio::select! {
             () = label_own_pod => {}
+            () = register_webhook => {}
             () = leader.hold() => {}
             () = context.drains.run(&objects, scope.as_deref()) => {}
             () = context.workloads.run(&objects, scope.as_deref()) => {}
@@ -226,5 +272,13 @@ pub async fn run(
     }
     let _ = timeout(FLUSH_TIMEOUT, connection.flush_writes()).await;
     leader.release().await;
+    let clean_up = clean_up::after_last_operator(&objects, &context.namespace, scope.as_deref());
+    let _ = timeout(CLEAN_UP_TIMEOUT, clean_up).await;
+    if let Some(server) = webhook_server {
+        if result.is_ok() {
+            sleep(WEBHOOK_LINGER).await;
+        }
+        server.abort();
+    }
     result
 }

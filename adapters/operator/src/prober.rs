@@ -2,17 +2,26 @@
 
 use super::{
     pods::Pods,
-    probe::{Accepted, Activity, Candidates, Failure, Probe, Samples, Secrets},
+    probe::{
+        Accepted, Activity, Candidates, Failure, Meaning, Probe, SampledRuns, Samples, Secrets,
+    },
     status::Sources,
 };
 use evenkeel_core::{
     ExecutorId, ExecutorState, Snapshot,
     observed::RecordedState,
-    operator::probes::{Answer, Drain, Intake, Probes, Request, Target},
+    operator::probes::{Answer, Drain, Intake, Probes, Request},
 };
 use evenkeel_runtime::{Handle, Internals};
-use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
-use tokio::task::JoinSet;
+use std::{
+    cell::LazyCell, collections::BTreeMap, future::ready, net::IpAddr, sync::Arc, time::Duration,
+};
+use tokio::{task::JoinSet, time::Instant};
+
+/// How long the status says that a round of probes was late.
+const BEHIND_LIFETIME: Duration = Duration::from_secs(30);
+const BEHIND: &str = "the operator cannot probe every worker every 5 seconds, because too many \
+    respond slowly or it lacks CPU time; a worker without a recent answer counts as busy";
 
 /// A request, with what has become of its drain request, and its result. A success includes the
 /// probe as it was sent.
@@ -30,11 +39,12 @@ pub(super) struct Prober {
     probes: Probes,
     secrets: Arc<Secrets>,
     accepted: Accepted,
-    /// The run in which each worker has last had a sample of its metric.
-    sampled: BTreeMap<ExecutorId, Target>,
+    sampled: SampledRuns,
     in_flight: JoinSet<Probed>,
     /// Why the latest probe of each worker has failed.
     errors: BTreeMap<ExecutorId, String>,
+    /// When a worker has last missed a round.
+    behind_at: Option<Instant>,
 }
 
 impl Prober {
@@ -44,9 +54,10 @@ impl Prober {
             probes: Probes::default(),
             secrets: Arc::default(),
             accepted: Accepted::default(),
-            sampled: BTreeMap::new(),
+            sampled: SampledRuns::default(),
             in_flight: JoinSet::new(),
             errors: BTreeMap::new(),
+            behind_at: None,
         }
     }
 
@@ -61,16 +72,32 @@ impl Prober {
         let is_probed = |worker: ExecutorState<'_>| is_probed(worker, sources, latest);
         let is_known = |id| snapshot.executor(id).is_some_and(is_probed);
         self.errors.retain(|id, _| is_known(*id));
-        self.sampled.retain(|id, _| is_known(*id));
+        self.sampled.retain(is_known);
         self.accepted.retain(is_known);
-        let (now, credentials) = (self.pods.context.now(), serde_json::json!(latest));
-        for mut request in self
-            .probes
-            .start(now, snapshot, |it| is_probed(it) && is_due(it))
-        {
+        let now = self.pods.context.now();
+        let requests = (self.probes).start(now, snapshot, |it| is_probed(it) && is_due(it));
+        self.send_all(requests, snapshot, (sources, latest));
+        if self.probes.is_behind(now) {
+            self.behind_at = Some(Instant::now());
+        }
+    }
+
+    fn send_all(
+        &mut self,
+        requests: Vec<Request>,
+        snapshot: &Snapshot,
+        (sources, latest): (&Sources, Option<&Probe>),
+    ) {
+        let credentials = LazyCell::new(|| serde_json::json!(latest));
+        for mut request in requests {
             let worker = snapshot.executor(request.executor);
             let probe = worker.and_then(|it| probe_of(it, sources, latest, request.tries_latest));
-            let mut probe = probe.expect("the worker is probed").clone();
+            // The spec may have lost its probe while the request waited.
+            let Some(mut probe) = probe.cloned() else {
+                let failure = Failure::unsent(&request.target.address);
+                self.in_flight.spawn(ready(Probed(request, Err(failure))));
+                continue;
+            };
             probe.restore_credentials(&credentials);
             let (pods, secrets) = (self.pods.clone(), self.secrets.clone());
             let candidates = self.accepted.candidates(request.executor);
@@ -97,55 +124,69 @@ impl Prober {
         }
     }
 
-    /// Returns the answer that a response stands for, and records what it shows about its metric.
+    /// Returns the answer that a response stands for, and records what it shows about its metric. A
+    /// failure with an answer explains why the worker counts as busy.
     fn interpret(
         &mut self,
-        (request, template): (&Request, u64),
+        (request, worker): (&Request, ExecutorState<'_>),
         (probe, activity): (Probe, Activity),
         samples: &mut Samples,
-    ) -> Result<Activity, Failure> {
-        let (id, target) = (request.executor, &request.target);
+    ) -> (Activity, Option<Failure>) {
+        let (id, template) = (request.executor, worker.template());
         self.accepted.record(id, &probe);
         let Some(series) = probe.series() else {
-            return Ok(activity);
+            return (activity, None);
         };
         let Activity::NoSample(absence) = activity else {
             samples.record(series, template);
-            self.sampled.insert(id, target.clone());
-            return Ok(activity);
+            self.sampled.record(&self.pods, id, worker);
+            return (activity, None);
         };
-        let had_sample = self.sampled.get(&id) == Some(target);
-        match samples.means_zero((&series, template), absence, had_sample) {
-            true => Ok(Activity::Idle),
-            false => Err(probe.no_sample(&target.address)),
+        let failure = Some(probe.no_sample(&request.target.address));
+        match samples.meaning(
+            (&series, template),
+            absence,
+            self.sampled.had_sample(id, worker),
+        ) {
+            Meaning::Zero => (Activity::Idle, None),
+            Meaning::Running => (Activity::Busy(None), failure),
+            Meaning::Nothing => (activity, failure),
         }
     }
 
-    /// Passes the result of a probe on to the controller.
+    /// Passes the result of a probe on to the controller, and starts the next one that waits.
     pub async fn finish(
         &mut self,
         handle: &Handle,
         Probed(request, result): Probed,
-        samples: &mut Samples,
+        (sources, latest): (&mut Sources, Option<&Probe>),
     ) {
         let (Ok(snapshot), id) = (handle.snapshot().await, request.executor) else {
             return;
         };
-        let result = result.and_then(|response| match snapshot.executor(id) {
-            Some(worker) => self.interpret((&request, worker.template()), response, samples),
-            None => Ok(response.1),
-        });
-        let (answer, load) = match &result {
-            Ok(Activity::Idle) => (Answer::Idle, None),
-            Ok(Activity::Busy(load)) => (Answer::Busy, *load),
-            Ok(Activity::NoSample(_)) => (Answer::Invalid, None),
-            Err(failure) => (failure.answer(), None),
+        let (activity, failure) = match (result, snapshot.executor(id)) {
+            (Ok(response), Some(worker)) => {
+                let (activity, failure) =
+                    self.interpret((&request, worker), response, &mut sources.samples);
+                (Some(activity), failure)
+            }
+            (result, _) => (None, result.err()),
+        };
+        let (answer, load) = match activity {
+            Some(Activity::Idle) => (Answer::Idle, None),
+            Some(Activity::Busy(load)) => (Answer::Busy, load),
+            _ => (
+                failure.as_ref().map_or(Answer::Invalid, Failure::answer),
+                None,
+            ),
         };
         let now = self.pods.context.now();
         if let Some(report) = self.probes.finish(now, &snapshot, &request, answer) {
             let _ = Internals(handle).send_work(report.with_load(load));
         }
-        let (Err(failure), Some(worker)) = (result, snapshot.executor(id)) else {
+        let next = self.probes.resume(&snapshot);
+        self.send_all(next, &snapshot, (sources, latest));
+        let (Some(failure), Some(worker)) = (failure, snapshot.executor(id)) else {
             return drop(self.errors.remove(&id));
         };
         let problem = match self.probes.has_never_responded(id, worker) {
@@ -156,9 +197,15 @@ impl Prober {
         self.errors.insert(id, error);
     }
 
-    /// Returns why the latest probe has failed, for the oldest worker to which that applies.
+    /// Returns that probes are late, or why the latest probe has failed, for the oldest worker to which
+    /// that applies.
     pub fn error(&self) -> Option<String> {
-        self.errors.values().next().cloned()
+        let is_behind = self
+            .behind_at
+            .is_some_and(|at| at.elapsed() < BEHIND_LIFETIME);
+        let errors = is_behind.then_some(BEHIND).into_iter();
+        let errors = errors.chain(self.errors.values().next().map(String::as_str));
+        Some(errors.collect::<Vec<_>>().join("; ")).filter(|text| !text.is_empty())
     }
 }
 
@@ -226,6 +273,7 @@ async fn send(pods: &Pods, probe: &Probe, request: &mut Request) -> Result<Activ
         request.drain = Drain::Accepted;
     }
     let result = probe.poll(ip).await;
+    request.answered_at = Some(pods.context.now());
     let answer = match &result {
         // Both valid answers need the same confirmation.
         Ok(_) => Answer::Busy,

@@ -8,12 +8,12 @@ use super::{
     status::{INVALID_SPEC, Observation, READY, STALLED, Status, is_synced},
     workload::{WorkloadConditions, WorkloadStatus},
 };
-use evenkeel_kube::{KubeCluster, events::EventWriter, shared::objects::ObjectError};
+use evenkeel_kube::{KubeCluster, shared::objects::ObjectError};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use serde_json::{Value, json};
 use std::sync::Arc;
-use tokio::{sync::mpsc, task::JoinSet};
+use tokio::task::JoinSet;
 
 /// A write of the status that has ended.
 struct Written {
@@ -48,11 +48,9 @@ impl Publisher {
         let (key, owner) = (fleet.key(), fleet.owner_reference());
         let cluster = context.connection.cluster(&key.0, &key.1).direct();
         cluster.set_object_labels(fleet.labels());
-        // The reporter logs a warning if Events are forbidden.
-        let (warnings, _) = mpsc::channel(1);
         Self {
-            uid: owner.uid.clone(),
-            events: Events::start(EventWriter::new(cluster.clone(), Some(owner), warnings)),
+            uid: owner.uid,
+            events: Events::start(cluster.clone(), fleet),
             cluster,
             write: JoinSet::new(),
             stored: fleet.status.clone().unwrap_or_default(),

@@ -58,6 +58,9 @@ pub(super) struct FleetSpec(pub Box<RawValue>);
 /// A Fleet's namespace and name.
 pub(super) type Key = (String, String);
 
+/// The finalizer that keeps a deleted Fleet until its workers have drained.
+pub(super) const FINALIZER: &str = "evenkeel.dev/drain-workers";
+
 /// Maximum number of a Fleet's labels that its objects get.
 const MAX_LABELS: usize = 64;
 
@@ -71,7 +74,20 @@ pub(super) fn path((namespace, name): &Key) -> String {
     format!("{}/{name}", collection(Some(namespace)))
 }
 
+/// Returns whether a Fleet is the owner.
+pub(super) fn is_fleet_reference(owner: &OwnerReference) -> bool {
+    owner.kind == FleetResource::kind(&()) && owner.api_version == FleetResource::api_version(&())
+}
+
 impl FleetResource {
+    pub fn is_deleted(&self) -> bool {
+        self.metadata.deletion_timestamp.is_some()
+    }
+
+    pub fn has_finalizer(&self) -> bool {
+        self.finalizers().iter().any(|it| it == FINALIZER)
+    }
+
     pub fn key(&self) -> Key {
         (self.namespace().unwrap_or_default(), self.name_any())
     }
@@ -80,11 +96,15 @@ impl FleetResource {
         self.metadata.generation.unwrap_or_default()
     }
 
-    /// Returns `spec.replicas`, without building the rest of the spec in memory.
+    /// Returns `spec.replicas`, without building the rest of the spec in memory. A deleted Fleet
+    /// wants no workers.
     pub fn replicas(&self) -> Option<i64> {
         #[derive(Deserialize)]
         struct Scale {
             replicas: Option<i64>,
+        }
+        if self.is_deleted() {
+            return Some(0);
         }
         serde_json::from_str::<Scale>(self.spec.0.get())
             .ok()?
@@ -152,6 +172,7 @@ struct RawMetadata {
     labels: BTreeMap<String, String>,
     resource_version: Option<String>,
     deletion_timestamp: Option<Time>,
+    finalizers: Option<Vec<String>>,
 }
 
 impl From<RawFleet> for Lenient {
@@ -167,6 +188,7 @@ impl From<RawFleet> for Lenient {
             labels: Some(labels.take(MAX_LABELS).collect()),
             resource_version: raw.metadata.resource_version,
             deletion_timestamp: raw.metadata.deletion_timestamp,
+            finalizers: raw.metadata.finalizers,
             ..ObjectMeta::default()
         };
         let status = raw.status.map(|status| serde_json::from_str(status.get()));

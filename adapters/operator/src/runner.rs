@@ -11,7 +11,7 @@ use super::{
     status::is_synced,
     workload::{self, Workload},
 };
-use evenkeel_core::input::Shutdown;
+use evenkeel_core::{input::Shutdown, operator::probes};
 use evenkeel_driver::reported::Report;
 use evenkeel_runtime::Handle;
 use futures::FutureExt;
@@ -22,7 +22,7 @@ use tokio::{
 };
 
 /// The interval of the periodic work for each worker, such as its probe.
-const POLL_INTERVAL: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(probes::INTERVAL.0);
 /// The interval of the probes of a worker that has just started.
 const STARTUP_PROBE_INTERVAL: Duration = Duration::from_secs(1);
 /// Minimum interval between status writes.
@@ -33,12 +33,29 @@ const RETRY_DELAY: Duration = Duration::from_secs(5);
 const SLOT_TIMEOUT: Duration = Duration::from_secs(2);
 /// How much longer it may take before the status says so.
 const START_TIMEOUT: Duration = Duration::from_secs(8);
+/// How long a new Fleet waits for the webhook to cover it before it starts workers.
+const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a stopping controller may take to release its Lease.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Runs a Fleet until the sender of `updates` is dropped.
 pub(super) async fn run(context: Arc<Context>, updates: watch::Receiver<Arc<Update>>) {
     let (namespace, name) = updates.borrow().fleet.key();
+    if let Some(webhook) = &context.webhook
+        && updates
+            .borrow()
+            .fleet
+            .status
+            .as_ref()
+            .is_none_or(|it| it.observed_generation <= 0)
+    {
+        let (mut health, key) = (
+            webhook.health.subscribe(),
+            (namespace.clone(), name.clone()),
+        );
+        let is_known = health.wait_for(|health| health.of(&key).is_some());
+        let _ = timeout(WEBHOOK_TIMEOUT, is_known).await;
+    }
     restart_after_panics(|| async {
         let mut runner = Runner::new(context.clone(), updates.clone());
         while runner.updates.has_changed().is_ok() {
@@ -134,8 +151,7 @@ impl Runner {
     async fn start(&mut self, update: &Update) -> Result<Controller, String> {
         let (context, fleet) = (self.context.clone(), &update.fleet);
         self.generation = fleet.generation();
-        // A pod in this namespace could use the operator's service account and its token key.
-        if context.options.all_namespaces && fleet.key().0 == context.namespace {
+        if context.is_forbidden_namespace(&fleet.key().0) {
             return Err("a cluster-wide operator runs no Fleets in its own namespace".to_owned());
         }
         if self.history.accepted.is_empty() {
@@ -160,7 +176,9 @@ impl Runner {
             tracing::warn!(target: "evenkeel::operator::runner", "invalid spec: {error}");
         }
         (self.generation, self.error) = (fleet.generation(), error);
-        let spec = result.or_else(|error| self.history.last_valid(fleet).ok_or(error))?;
+        let mut spec = result.or_else(|error| self.history.last_valid(fleet).ok_or(error))?;
+        // The annotations of `protectBusy` would only keep autoscalers from asking the webhook.
+        spec.settings.file.config.shrinking.protect_busy &= self.context.webhook.is_none();
         Ok(spec.with_previous(self.history.previous_spec(fleet)))
     }
 
@@ -172,7 +190,10 @@ impl Runner {
         refusal.clone().map_or(Ok(()), Err)?;
         let raw = serde_json::from_str(fleet.spec.0.get());
         let raw = raw.map_err(|error| format!("spec: {error}"))?;
-        let raw = (self.workload.resolve(raw, || self.history.template())).await?;
+        let mut raw = (self.workload.resolve(raw, || self.history.template())).await?;
+        if let Some(fields) = raw.as_object_mut().filter(|_| fleet.is_deleted()) {
+            fields.insert("replicas".to_owned(), fleet.replicas().into());
+        }
         let spec = Spec::parse(&fleet.metadata, &raw)?;
         let stored = &self.publisher.stored;
         let mut workers = match stored.replicas {
@@ -293,7 +314,9 @@ impl Runner {
         let (mut observation, mut capacity) = (None, None);
         if let Some(controller) = controller {
             let observation = observation.insert(controller.observe().await);
-            capacity = workload::capacity(observation, controller.waits_for_reports());
+            // A deleted Fleet takes over no more pods of its Deployment.
+            capacity = workload::capacity(observation, controller.waits_for_reports())
+                .filter(|_| !self.updates.borrow().fleet.is_deleted());
             let fleet = &observation.fleet;
             let group = fleet.groups.get(GROUP).filter(|_| is_synced(fleet));
             let is_rolled_out =

@@ -18,6 +18,8 @@ use serde_json::{Map, Value, json};
 /// The name of a Fleet's only group.
 pub const GROUP: &str = "workers";
 
+const PROTECT_BUSY: &str = "config.protect_busy";
+
 /// The fleet-file keys that a Fleet may set, besides `target` and `template`.
 const ALLOWED: [&str; 8] = [
     "groups.NAME.busy_timeout",
@@ -26,7 +28,7 @@ const ALLOWED: [&str; 8] = [
     "groups.NAME.roll.max_surge",
     "groups.NAME.roll.max_unavailable",
     "groups.NAME.roll.progress_timeout",
-    "config.protect_busy",
+    PROTECT_BUSY,
     "config.start_timeout",
 ];
 
@@ -208,6 +210,11 @@ impl Spec {
 }
 
 impl Setting {
+    /// Returns whether the key exists only for stored Fleets.
+    pub fn is_deprecated(&self) -> bool {
+        self.key.path == PROTECT_BUSY
+    }
+
     /// Returns whether a Fleet also accepts a percentage for this key.
     pub fn is_amount(&self) -> bool {
         matches!(
@@ -231,6 +238,8 @@ fn parse_drain_by(spec: &Value) -> Result<bool, String> {
 /// Reads the fields that a fleet file does not have.
 fn parse_service(spec: &Value) -> Result<Service, String> {
     let (mut service, roll) = (Service::default(), &spec["roll"]);
+    // As in a Deployment, a rollout makes its own room.
+    service.max_unavailable = Amount::Percent(25);
     for (name, amount) in [
         ("maxSurge", &mut service.max_surge),
         ("maxUnavailable", &mut service.max_unavailable),
@@ -326,7 +335,9 @@ pub fn spec_from_file(file: &Value) -> (Value, Vec<String>) {
     let in_group = |key: &str| format!("groups.{GROUP}.{key}");
     let mut handled = vec![in_group("target"), in_group("template")];
     handled.extend(["fleet", "cluster", "namespace", "config.engine"].map(str::to_owned));
-    for setting in settings() {
+    // The webhook protects busy workers without a setting.
+    handled.push(PROTECT_BUSY.to_owned());
+    for setting in settings().filter(|setting| !setting.is_deprecated()) {
         let value = get(file, &setting.in_file);
         if !value.is_null() {
             set(&mut spec, &setting.in_spec, value.clone());

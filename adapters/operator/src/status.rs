@@ -2,7 +2,7 @@
 
 use super::{
     crash_loop,
-    drains::{DrainStatus, NOT_PERMITTED},
+    drains::{DrainStatus, NO_WEBHOOK, NOT_PERMITTED},
     old_release::OldRelease,
     probe::{Probe, Samples},
     settings::{GROUP, pascal_case},
@@ -52,6 +52,9 @@ pub(super) struct Status {
     sigterm_templates: Vec<String>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     sampled_metrics: BTreeMap<String, Vec<String>>,
+    /// Whether the pods are annotated so that node autoscalers may evict them.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub allows_evictions: bool,
     conditions: Vec<Condition>,
     /// The two specs of the [`History`](super::history::History).
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -113,6 +116,7 @@ pub(super) struct Observation {
     /// The server's message, if it has refused the latest write of the Fleet's Lease.
     pub lease_error: Option<String>,
     pub drains: DrainStatus,
+    pub allows_evictions: bool,
 }
 
 /// The overall state of a Fleet.
@@ -192,8 +196,18 @@ impl Status {
 
     /// Returns whether an operator may have created a PodDisruptionBudget for the Fleet.
     pub fn may_have_budget(&self) -> bool {
+        // With the webhook, the budget exists only while an eviction waits.
+        if self.allows_evictions {
+            return self.condition(DELAYING_DRAIN).is_some();
+        }
         let mut conditions = self.conditions.iter();
-        conditions.any(|it| it.r#type == DRAIN_PROTECTION && it.reason != NOT_PERMITTED)
+        let protection = conditions.find(|it| it.r#type == DRAIN_PROTECTION);
+        protection.is_some_and(|it| ![NOT_PERMITTED, NO_WEBHOOK].contains(&&*it.reason))
+    }
+
+    /// Returns whether any worker runs or drains.
+    pub fn has_workers(&self) -> bool {
+        self.replicas > 0 || self.draining_replicas > 0
     }
 
     /// Returns whether there are workers, and all of them are ready.
@@ -345,9 +359,9 @@ impl Status {
             next.set_counts(&observation);
         }
         next.sigterm_templates = format_hashes(&observation.sigterm.templates);
+        next.allows_evictions = observation.allows_evictions;
         if observation.drains == DrainStatus::Off {
-            let kinds = [DRAIN_PROTECTION, DELAYING_DRAIN];
-            next.conditions.retain(|it| !kinds.contains(&&*it.r#type));
+            next.conditions.retain(|it| it.r#type != DELAYING_DRAIN);
         }
         next.details = without_times(observation.fleet);
         next
@@ -402,8 +416,13 @@ fn reporting(observation: &Observation) -> (bool, &'static str, String) {
 
 /// Returns the type, the status, the reason and the message of each condition about drains.
 fn drain_conditions(observation: &Observation) -> Vec<(&'static str, bool, &'static str, String)> {
-    let DrainStatus::On { problem, delay } = observation.drains.clone() else {
-        return Vec::new();
+    let (problem, delay) = match observation.drains.clone() {
+        DrainStatus::On { problem, delay } => (problem, delay),
+        DrainStatus::Off => {
+            let message = "the operator runs without its webhook, so an eviction interrupts a task";
+            return vec![(DRAIN_PROTECTION, false, NO_WEBHOOK, message.to_owned())];
+        }
+        DrainStatus::Unknown => return Vec::new(),
     };
     let has_workers = observation.fleet.groups.values().any(|it| it.current > 0);
     let is_silent = has_workers && !observation.has_reported;
@@ -519,6 +538,7 @@ mod tests {
             refused: None,
             lease_error: None,
             drains: DrainStatus::Off,
+            allows_evictions: false,
         })
     }
 

@@ -5,7 +5,7 @@ use evenkeel_kube::shared::objects::{ObjectError, Objects};
 use rustls::crypto::ring::default_provider;
 use serde_json::{Value, json};
 
-const SECRET: &str = "evenkeel-operator";
+pub(super) const SECRET: &str = "evenkeel-operator";
 const FIELD: &str = "token-key";
 
 /// Returns the key, and generates it first if there is none.
@@ -45,7 +45,7 @@ async fn read_or_generate(objects: &Objects, namespace: &str) -> Result<Value, O
     }
 }
 
-fn random_key() -> String {
+pub(super) fn random_key() -> String {
     let mut bytes = [0; 32];
     let filled = default_provider().secure_random.fill(&mut bytes);
     filled.expect("the operating system provides random numbers");

@@ -261,7 +261,7 @@ fn router(registry: Arc<Registry>) -> Router {
 
 /// Ends the connection after each response, so that the number of workers is not limited by the
 /// number of open connections.
-async fn close_connection(mut response: Response) -> Response {
+pub(crate) async fn close_connection(mut response: Response) -> Response {
     let close = HeaderValue::from_static("close");
     response.headers_mut().insert(header::CONNECTION, close);
     response

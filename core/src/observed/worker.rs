@@ -16,6 +16,9 @@ pub struct WorkerView {
     pub recorded: RecordedState,
     /// Whether the pod is labeled as having to leave its node (MOVE).
     pub displaced: bool,
+    /// Whether the pod is labeled as the subject of an eviction, which waits for its drain (MOVE).
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub evicted: bool,
     /// The pod's deletion cost. Among equally useful workers, those with a lower cost go first.
     pub deletion_cost: i32,
     /// The state of the readiness gate that the operator has given the pod.

@@ -24,9 +24,23 @@ pub struct WorkerPod {
     pub token_digest: Option<Name>,
     /// Whether a container cannot start because that Secret does not exist.
     pub lacks_token: bool,
+    /// The [run](Self::run) in which the worker has last had a sample of its probe's metric.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sampled_run: Option<u32>,
 }
 
 impl WorkerPod {
+    /// Returns how often the worker's container has restarted, or 0 if the pod does not show which
+    /// container that is.
+    #[must_use]
+    pub fn run(&self) -> u32 {
+        match (self.main, &self.containers[..]) {
+            (Some(main), _) => self.restarts(main),
+            (None, [only]) => only.restarts,
+            (None, _) => 0,
+        }
+    }
+
     pub(crate) fn container(&self, id: ContainerId) -> Option<&ContainerRun> {
         self.containers.iter().find(|container| container.id == id)
     }

@@ -10,6 +10,7 @@
 //!
 //! [`Snapshot`]: crate::Snapshot
 
+pub mod evictions;
 pub mod gates;
 pub mod marks;
 pub mod probes;

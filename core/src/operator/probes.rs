@@ -7,10 +7,12 @@ use crate::{
     types::{ExecutorId, Name, Span, Time},
     work::WorkState,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 /// Maximum number of concurrent probes of one fleet.
 const MAX_IN_FLIGHT: usize = 256;
+/// How often each worker is probed.
+pub const INTERVAL: Span = Span::seconds(5);
 /// How long probes must have failed before that shows that a worker has no task.
 const FAILURE_PERIOD: Span = Span::seconds(30);
 
@@ -43,6 +45,8 @@ pub struct Request {
     pub drain: Drain,
     /// Whether to use the spec's probe instead of the template's. Each failure switches between them.
     pub tries_latest: bool,
+    /// When the worker has responded, if its answer may have waited since.
+    pub answered_at: Option<Time>,
     /// Whether any server in the pod has responded before.
     has_responded: bool,
     /// Whether the worker has given a valid answer before.
@@ -107,7 +111,8 @@ pub enum Intake {
 #[derive(Clone, Debug, Default)]
 #[allow(clippy::struct_excessive_bools, reason = "the facts are independent")]
 struct Worker {
-    probed_at: Option<Time>,
+    /// Since when its next probe has been in the queue.
+    queued_at: Option<Time>,
     is_in_flight: bool,
     tries_latest: bool,
     /// Whether any server in the pod has responded.
@@ -134,12 +139,14 @@ struct Run {
 #[derive(Clone, Debug, Default)]
 pub struct Probes {
     workers: BTreeMap<ExecutorId, Worker>,
+    /// The workers whose probes wait for others to finish.
+    queue: VecDeque<ExecutorId>,
     in_flight: usize,
 }
 
 impl Probes {
     /// Starts a round of probes, for the running workers that have one and don't report themselves.
-    /// The caller must [`finish`](Self::finish) each request.
+    /// The caller must [`finish`](Self::finish) each request, and then [`resume`](Self::resume) the round.
     pub fn start(
         &mut self,
         now: Time,
@@ -148,36 +155,58 @@ impl Probes {
     ) -> Vec<Request> {
         self.workers
             .retain(|id, _| snapshot.executor(*id).is_some());
-        let mut due = Vec::new();
         for (id, state) in snapshot.executors().filter(|(_, it)| has_probe(*it)) {
             let worker = self.workers.entry(id).or_default();
             worker.was_ready |= state.is_pod_ready();
-            if let Some(target) = Target::of(state).filter(|_| !worker.is_in_flight) {
-                due.push((worker.probed_at, id, target, state.leaves_by().is_some()));
+            if Target::of(state).is_some() && !worker.is_in_flight && worker.queued_at.is_none() {
+                worker.queued_at = Some(now);
+                self.queue.push_back(id);
             }
         }
-        // If there are too many workers to probe at once, they take turns.
-        due.sort_by_key(|(probed_at, ..)| *probed_at);
-        due.truncate(MAX_IN_FLIGHT.saturating_sub(self.in_flight));
-        self.in_flight += due.len();
-        let start = |(_, executor, target, is_chosen): (_, _, Target, bool)| {
-            let worker = self.workers.entry(executor).or_default();
-            (worker.probed_at, worker.is_in_flight) = (Some(now), true);
-            let drain = match worker.run(&target).has_accepted_drain {
-                _ if !is_chosen => Drain::NotNeeded,
-                true => Drain::Accepted,
-                false => Drain::Due,
-            };
-            Request {
-                executor,
-                target,
-                drain,
-                tries_latest: worker.tries_latest,
-                has_responded: worker.has_responded,
-                has_answered: snapshot.executor(executor).is_none_or(has_answered),
-            }
+        self.resume(snapshot)
+    }
+
+    /// Starts as many of the waiting probes as may be in flight.
+    pub fn resume(&mut self, snapshot: &Snapshot) -> Vec<Request> {
+        let mut requests = Vec::new();
+        while self.in_flight < MAX_IN_FLIGHT
+            && let Some(id) = self.queue.pop_front()
+        {
+            let request = self.request(id, snapshot);
+            self.in_flight += usize::from(request.is_some());
+            requests.extend(request);
+        }
+        requests
+    }
+
+    fn request(&mut self, executor: ExecutorId, snapshot: &Snapshot) -> Option<Request> {
+        let worker = self.workers.get_mut(&executor)?;
+        worker.queued_at = None;
+        let state = snapshot.executor(executor)?;
+        let target = Target::of(state)?;
+        worker.is_in_flight = true;
+        let drain = match worker.run(&target).has_accepted_drain {
+            _ if state.leaves_by().is_none() => Drain::NotNeeded,
+            true => Drain::Accepted,
+            false => Drain::Due,
         };
-        due.into_iter().map(start).collect()
+        Some(Request {
+            executor,
+            target,
+            drain,
+            tries_latest: worker.tries_latest,
+            answered_at: None,
+            has_responded: worker.has_responded,
+            has_answered: has_answered(state),
+        })
+    }
+
+    /// Returns whether a probe has waited for its turn so long that its worker has missed a round.
+    #[must_use]
+    pub fn is_behind(&self, now: Time) -> bool {
+        let mut waiting = self.queue.iter();
+        let oldest = waiting.find_map(|id| self.workers.get(id)?.queued_at);
+        oldest.is_some_and(|at| now >= at.after(INTERVAL))
     }
 
     /// Returns the report that follows from a probe's answer. `request.drain` must say what has
@@ -199,7 +228,10 @@ impl Probes {
         }
         worker.record(now, state, request, answer);
         let is_final = matches!(request.drain, Drain::Accepted | Drain::Unsupported);
+        let is_stale = (request.answered_at).is_some_and(|at| now > at.after(INTERVAL));
         let reported = match answer {
+            // The worker may have taken a task since.
+            Answer::Idle if is_stale => WorkState::Busy,
             Answer::Idle if is_final => WorkState::Drained,
             Answer::Idle => WorkState::Idle,
             Answer::Busy => WorkState::Busy,

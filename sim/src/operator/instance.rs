@@ -4,10 +4,11 @@
 use super::plan::{FLEET, GROUP, Plan, Workers};
 use evenkeel::{
     core::{
-        ActionId, Controller, ExecutorId, RequestId, Revision, Span, Time,
+        ActionId, Controller, ExecutorId, RequestId, Revision, Time,
         input::{Checkpoint, DesiredChange, DesiredGroup, LeaseResult},
-        observed::{Input, Load, Outcome, WorkReport},
+        observed::{Input, Load, Outcome, PodView, WorkReport},
         operator::{
+            evictions::Removal,
             marks::{Marks, Patch, Templates},
             probes::{self, Answer, Probes},
             sigterm::Sigterm,
@@ -22,8 +23,6 @@ use evenkeel::{
 };
 use std::collections::BTreeSet;
 
-const POLL_INTERVAL: Span = Span::seconds(5);
-
 /// Something that is on its way.
 #[derive(Debug)]
 pub(super) enum Message {
@@ -33,6 +32,8 @@ pub(super) enum Message {
     Watch(RequestId, Revision),
     Patch(Patch),
     Secret(Attempt),
+    /// A write of the webhook, for a pod as it was read, reaches the API server.
+    Evict(ExecutorId, Box<PodView>, Removal),
     /// A probe reaches the pod that has its address by then.
     Probe(probes::Request),
     Probed(probes::Request, Answer, Option<Load>),
@@ -183,7 +184,7 @@ impl Instance {
             self.observe(now, Input::Wake);
         }
         if now >= self.next_poll && self.controller.snapshot().is_acting() {
-            self.next_poll = now.after(POLL_INTERVAL);
+            self.next_poll = now.after(probes::INTERVAL);
             self.poll(now);
         }
     }
@@ -244,6 +245,8 @@ impl Instance {
         if let Some(report) = self.probes.finish(now, snapshot, request, answer) {
             self.observe(now, report.with_load(load).into());
         }
+        let next = self.probes.resume(self.controller.snapshot());
+        self.outbox.extend(next.into_iter().map(Message::Probe));
     }
 
     pub fn on_report(&mut self, now: Time, report: WorkReport, serial: u64) {

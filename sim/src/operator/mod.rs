@@ -1,7 +1,7 @@
 //! Simulates a Fleet: the production controller with the operator's decisions about probes, pod
 //! records and tokens, on pods with several containers and programs.
 //!
-//! Three invariants use what really runs in the pods:
+//! Four invariants use what really runs in the pods:
 //!
 //! - **W1**: no pod is deleted while a program in it has a task, unless `busy_timeout` has passed
 //!   or the program finishes its tasks on SIGTERM.
@@ -9,6 +9,8 @@
 //!   Crash loops and hung releases are not healed for that.
 //! - **W3**: while requests succeed, a chosen worker that finishes its tasks on SIGTERM gets that
 //!   signal within a bound, however busy it is.
+//! - **W4**: once requests succeed again, every evicted pod without a task goes within a bound. A
+//!   dry run removes none.
 //!
 //! Each seed chooses probed or reporting workers, one or two worker containers or a pool of
 //! processes, their slots, a sidecar or a proxy, a restart policy, and which releases are drained
@@ -20,6 +22,7 @@
 //! an open port while its pod is Ready or its sidecar is down. Its proxies cause none of the cases
 //! that need the annotation `main-container`. Its kubelets report each change at once.
 
+mod evictions;
 mod faults;
 mod instance;
 mod plan;
@@ -47,6 +50,15 @@ pub fn run(seed: u64, with_timeline: bool) -> RunResult {
     let mut simulation = simulation::Simulation::new(seed, with_timeline);
     // A separate generator leaves the other choices of a seed as they are in `run_basic`.
     simulation.plan.vary(&mut fastrand::Rng::with_seed(!seed));
+    simulation.run()
+}
+
+/// Like [`run`], with node drains whose evictions the webhook answers.
+#[must_use]
+pub fn run_with_evictions(seed: u64, with_timeline: bool) -> RunResult {
+    let mut simulation = simulation::Simulation::new(seed, with_timeline);
+    simulation.plan.vary(&mut fastrand::Rng::with_seed(!seed));
+    simulation.evictions = Some(evictions::Evictions::default());
     simulation.run()
 }
 

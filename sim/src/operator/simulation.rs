@@ -2,6 +2,7 @@
 
 use super::{
     RunResult,
+    evictions::Evictions,
     faults::Outages,
     instance::{Instance, Message},
     plan::{FLEET, Plan, Quality, Workers},
@@ -30,9 +31,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 const TICK: Span = Span(500);
 /// When the faults stop, and the last edit is made.
-const HEALS_AT: Time = Time(300_000);
-/// W2: how long a pod whose Fleet is scaled to 0 may stay without a task.
-const REMOVAL_BOUND: Span = Span::seconds(180);
+pub(super) const HEALS_AT: Time = Time(300_000);
+/// W2, W4: how long a pod that is evicted, or whose Fleet is scaled to 0, may stay without a task.
+pub(super) const REMOVAL_BOUND: Span = Span::seconds(180);
 /// W2: by when the Fleet must have exactly the pods that it wants.
 const CONVERGES_BY: Time = Time(1_200_000);
 /// W3: how long a chosen worker may wait for SIGTERM.
@@ -50,8 +51,10 @@ pub(super) struct Simulation {
     secrets: BTreeSet<ExecutorId>,
     pub instance: Option<Instance>,
     pub outages: Outages,
+    /// `None` in a run without evictions.
+    pub evictions: Option<Evictions>,
     /// The API server. The pods above take the place of its scheduler and kubelets.
-    world: World,
+    pub world: World,
     incarnations: u32,
     /// The Fleet's status, as far as a new operator needs it.
     sigterm_templates: BTreeSet<u64>,
@@ -98,6 +101,7 @@ impl Simulation {
             secrets: BTreeSet::new(),
             instance: None,
             outages: Outages::default(),
+            evictions: None,
             world,
             incarnations: 0,
             sigterm_templates: BTreeSet::new(),
@@ -126,6 +130,7 @@ impl Simulation {
             }
             self.run_pods();
             self.run_operator();
+            self.run_evictions();
             self.check_removals();
             self.check_signals();
         }
@@ -252,10 +257,10 @@ impl Simulation {
         }
     }
 
-    fn send(&mut self, incarnation: u32, message: Message) {
+    pub fn send(&mut self, incarnation: u32, message: Message) {
         let is_write = matches!(
             message,
-            Message::Write(..) | Message::Patch(_) | Message::Secret(_)
+            Message::Write(..) | Message::Patch(_) | Message::Secret(_) | Message::Evict(..)
         );
         let longest = match self.rng.u8(..10) {
             _ if is_write && self.now < self.outages.slow_writes => 25_000,
@@ -314,6 +319,7 @@ impl Simulation {
                     instance.on_secret(now, attempt, &outcome);
                 }
             }
+            Message::Evict(id, pod, removal) => self.remove_evicted(id, *pod, removal),
             Message::Probe(request) => self.probe(incarnation, request),
             Message::Probed(request, answer, load) => {
                 if let Some(instance) = self.instance(incarnation) {
@@ -347,7 +353,7 @@ impl Simulation {
         match (request, &outcome) {
             (Request::Create { name, .. }, Outcome::Done { .. }) => self.schedule(name),
             (Request::Delete { name, .. }, Outcome::Done { .. }) => {
-                self.check_delete(id_of(name), why)
+                self.check_delete(id_of(name), why.rule())
             }
             (Request::Delete { .. }, _) => self.note("outdated delete", String::new),
             _ => {}
@@ -453,7 +459,7 @@ impl Simulation {
         }
     }
 
-    fn violate(&mut self, invariant: &'static str, what: String) {
+    pub fn violate(&mut self, invariant: &'static str, what: String) {
         let at = self.now;
         self.result.violation.get_or_insert(Violation {
             invariant,
@@ -463,7 +469,7 @@ impl Simulation {
     }
 
     /// Checks W1.
-    fn check_delete(&mut self, id: ExecutorId, why: Why) {
+    pub fn check_delete(&mut self, id: ExecutorId, reason: &str) {
         let Some(pod) = self.pods.get_mut(&id) else {
             return;
         };
@@ -479,13 +485,17 @@ impl Simulation {
             true if has_timed_out => self.note("busy timeout", String::new),
             true => self.violate(
                 "W1",
-                format!("pod {id} was deleted under {} during a task", why.rule()),
+                format!("pod {id} was deleted under {reason} during a task"),
             ),
             false => self.note("delete", String::new),
         }
     }
 
     fn has_converged(&self) -> bool {
+        self.has_wanted_pods() && self.evictions.as_ref().is_none_or(Evictions::are_finished)
+    }
+
+    pub fn has_wanted_pods(&self) -> bool {
         let is_wanted = |pod: &Pod| pod.template == self.desired.template && pod.address.is_some();
         self.now >= HEALS_AT
             && self.pods.len() as u64 == self.desired.target

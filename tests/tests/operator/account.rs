@@ -2,6 +2,7 @@
 
 use crate::{
     assert_has,
+    evictions::install_webhook,
     kit::{Cluster, fleet},
 };
 use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
@@ -117,6 +118,42 @@ async fn role_edit_gains_nothing_from_the_operators_account() {
         &users_of(ACCOUNT)[0],
     ));
     refuse_impersonation(&cluster).await;
+    confine_the_webhook(&cluster).await;
+}
+
+/// With other rules or another server, the webhook would expose the whole cluster.
+async fn confine_the_webhook(cluster: &Cluster) {
+    install_webhook(cluster).await;
+    cluster.sh(&format!(
+        "kubectl create clusterrolebinding own --clusterrole=webhook --user={OPERATOR}"
+    ));
+    let token = format!("--token=$(kubectl -n shop create token {ACCOUNT})");
+    let patch = |user: &str, mut webhook: Value| {
+        webhook["name"] = "evictions.evenkeel.dev".into();
+        let patch = json!({"webhooks": [webhook]});
+        format!(
+            "kubectl {user} patch validatingwebhookconfiguration evenkeel-operator-system \
+             --dry-run=server -p '{patch}'"
+        )
+    };
+    let condition = |name| json!({"matchConditions": [{"name": name, "expression": "true"}]});
+    cluster.until_ok(&patch(&token, condition("fleets"))).await;
+    let secrets = json!({"apiGroups": [""], "apiVersions": ["v1"], "operations": ["*"], "resources": ["secrets"]});
+    for request in [
+        patch(&format!("--as={OPERATOR}"), condition("fleets")),
+        patch(&token, condition("worker")),
+        patch(&token, json!({"rules": [secrets]})),
+        patch(
+            &token,
+            json!({"clientConfig": {"url": "https://127.0.0.1:1"}}),
+        ),
+        patch(
+            &token,
+            json!({"namespaceSelector": {"matchLabels": {"a": "b"}}}),
+        ),
+    ] {
+        assert_has(&cluster.refused(&request), "may change only");
+    }
 }
 
 async fn refuse_impersonation(cluster: &Cluster) {

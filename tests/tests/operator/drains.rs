@@ -1,4 +1,4 @@
-//! `surviveDrains`: a busy worker is never evicted, and an administrator is never trapped.
+//! The standing budget, without the webhook: a busy worker is never evicted, and an administrator is never trapped.
 
 use crate::{
     apply, assert_has, is_ready_with,
@@ -31,7 +31,7 @@ async fn drain_waits_for_busy_workers_and_can_be_ended() {
         .await;
 
     let message = until_reason(&cluster, &busy, "DrainProtection", "NotPermitted").await;
-    assert_has(&message, "surviveDrains=true");
+    assert_has(&message, "drainProtection");
     cluster.refused(BUDGET);
     grant_permissions(&cluster);
     until_reason(&cluster, &busy, "DrainProtection", "Protected").await;
@@ -46,16 +46,18 @@ async fn drain_waits_for_busy_workers_and_can_be_ended() {
     let invalid = json!({"port": 80, "metric": "sum(tasks)"});
     cluster.sh(&patch(json!({"surviveDrains": false, "probe": invalid})));
     cluster.until_ok(&format!("! {BUDGET}")).await;
-    until_reason(&cluster, &[], "DrainProtection", "").await;
+    until_reason(&cluster, &[], "DrainProtection", "NoWebhook").await;
     keep_a_foreign_budget(&cluster).await;
-    cluster.sh(&patch(json!({"surviveDrains": true})));
+    // The operator's option applies to every Fleet.
+    cluster.take_operator().kill().await;
+    cluster.start_operator_with(None, &["--standing-budgets".to_owned()]);
     until_reason(&cluster, &[], "DrainProtection", "Protected").await;
     cluster.sh("kubectl -n shop delete fleet tasks --cascade=orphan --wait=false");
     cluster.until_ok(&format!("! {BUDGET}")).await;
 }
 
-/// Waits until a condition has this reason, which is empty if it is missing. Returns its message.
-async fn until_reason(cluster: &Cluster, busy: &[Worker], kind: &str, reason: &str) -> String {
+/// Waits until a condition has this reason. Returns its message.
+pub async fn until_reason(cluster: &Cluster, busy: &[Worker], kind: &str, reason: &str) -> String {
     let find = |fleet: &Value| {
         let mut conditions = items(&fleet["status"]["conditions"]).iter();
         let found = conditions.find(|it| it["type"] == kind);
@@ -68,16 +70,22 @@ async fn until_reason(cluster: &Cluster, busy: &[Worker], kind: &str, reason: &s
 }
 
 pub fn grant_permissions(cluster: &Cluster) {
-    for name in ["budget", "node"] {
+    grant(cluster, &["budget", "node"]);
+}
+
+/// Grants the operator these rules of the chart.
+pub fn grant(cluster: &Cluster, rules: &[&str]) {
+    for name in rules {
         cluster.sh(&format!(
             "{{ printf 'apiVersion: rbac.authorization.k8s.io/v1\\nkind: ClusterRole\\nmetadata: {{name: {name}}}\\nrules:\\n'
                cat adapters/helm/files/{name}-rules.yaml; }} | kubectl apply -f -
-            kubectl create clusterrolebinding {name} --clusterrole={name} --user={OPERATOR_USER}"
+            kubectl create clusterrolebinding {name} --clusterrole={name} --user={OPERATOR_USER} \
+                --dry-run=client -o yaml | kubectl apply -f -"
         ));
     }
 }
 
-fn node_of(cluster: &Cluster, worker: &Worker) -> String {
+pub fn node_of(cluster: &Cluster, worker: &Worker) -> String {
     let name = &worker.name;
     cluster.sh(&format!(
         "kubectl -n shop get pod {name} -o jsonpath={{.spec.nodeName}}"
@@ -149,7 +157,7 @@ async fn keep_a_foreign_budget(cluster: &Cluster) {
     cluster.sh(&patch(json!({"surviveDrains": true, "probe": null})));
     until_reason(cluster, &[], "DrainProtection", "ConflictingBudget").await;
     cluster.sh(&patch(json!({"surviveDrains": false})));
-    until_reason(cluster, &[], "DrainProtection", "").await;
+    until_reason(cluster, &[], "DrainProtection", "NoWebhook").await;
     cluster.sh("kubectl -n shop delete pdb evenkeel-tasks");
 }
 

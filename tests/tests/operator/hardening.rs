@@ -120,7 +120,13 @@ fn refuse_mistakes_at_apply(cluster: &Cluster) {
         ("/spec", "busyTimeout", json!("never"), true),
         ("/spec", "busyTimeout", json!("1h30m"), true),
         ("/spec", "roll", json!({"maxSurge": "25"}), false),
-        ("/spec", "roll", json!({"maxSurge": 0}), false),
+        ("/spec", "roll", json!({"maxSurge": 0}), true),
+        (
+            "/spec",
+            "roll",
+            json!({"maxSurge": 0, "maxUnavailable": 0}),
+            false,
+        ),
         (
             "/spec",
             "roll",

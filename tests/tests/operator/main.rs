@@ -8,7 +8,9 @@ mod account;
 mod benchmark;
 mod differential;
 mod drains;
+mod evictions;
 mod hardening;
+mod karpenter;
 mod kit;
 mod releases;
 mod reporters;
@@ -73,6 +75,18 @@ fn apply(namespace: &str, fleet: &Value) -> String {
 fn patch(spec: Value) -> String {
     let patch = json!({"spec": spec});
     format!("kubectl -n shop patch fleet tasks --type=merge -p '{patch}'")
+}
+
+/// Returns a script that deletes the Fleet `tasks` without waiting for its workers.
+fn force_deletion(namespace: &str) -> String {
+    let (kubectl, patch) = (
+        format!("kubectl -n {namespace}"),
+        json!({"metadata": {"finalizers": null}}),
+    );
+    format!(
+        "{kubectl} delete fleet tasks --wait=false
+        {kubectl} patch fleet tasks --type=merge -p '{patch}' || ! {kubectl} get fleet tasks"
+    )
 }
 
 fn with_container(name: &str, image: &str) -> Value {
@@ -330,9 +344,9 @@ async fn drain_a_node(cluster: &Cluster) {
 }
 
 async fn delete_and_recreate(cluster: &mut Cluster) {
-    // A new Fleet may meet the pods and the Lease of its namesake.
+    // After a forced deletion, a new Fleet may meet the pods and the Lease of its namesake.
     let old = cluster.workers("shop").await;
-    cluster.sh("kubectl -n shop delete fleet tasks");
+    cluster.sh(&force_deletion("shop"));
     cluster.sh(&apply("shop", &fleet("tasks", 1)));
     cluster
         .work_until("only the new Fleet has a worker", &[], |workers, fleet| {
@@ -344,7 +358,7 @@ async fn delete_and_recreate(cluster: &mut Cluster) {
     cluster
         .until("the other Fleet has its worker", has_one)
         .await;
-    cluster.sh("kubectl -n shop delete fleet tasks");
+    cluster.sh(&force_deletion("shop"));
     let is_removed = async || !cluster.metrics().await.contains(r#"namespace="shop""#);
     cluster.until("its metrics are removed", is_removed).await;
     let before = cluster.workers("other").await;
@@ -352,8 +366,8 @@ async fn delete_and_recreate(cluster: &mut Cluster) {
     operator.signal(Signal::TERM);
     assert_eq!(operator.wait_with_output(TIMEOUT).await.code(), Some(0));
     assert_eq!(cluster.workers("other").await, before);
-    // Deleting needs no operator.
-    cluster.sh("kubectl -n other delete fleet tasks");
+    // A forced deletion needs no operator.
+    cluster.sh(&force_deletion("other"));
     cluster
         .until_ok("test -z \"$(kubectl -n other get pods,leases -o name)\"")
         .await;

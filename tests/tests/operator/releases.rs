@@ -156,9 +156,10 @@ async fn old_releases_stop_taking_tasks() {
     }
     let mut cluster = cluster_with_node().await;
     cluster.start_operator();
-    let (mut signaled, mut unused, ..) = tokio::join!(
+    let (mut signaled, mut unused, mut muted, ..) = tokio::join!(
         drain_by_sigterm(&cluster),
         choose_the_least_loaded(&cluster),
+        record_a_sample(&cluster),
         rotate_a_secret(&cluster),
         limit_draining_workers(&cluster),
     );
@@ -168,6 +169,14 @@ async fn old_releases_stop_taking_tasks() {
     let old = signaled.until(&cluster, "it is listed", |_, _| true).await;
     signaled.patch(&cluster, json!({"template": release(4), "drainBy": null}));
     unused.patch(&cluster, json!({"replicas": 0}));
+    let busy = muted.until(&cluster, "it is listed", |_, _| true).await;
+    muted
+        .pages()
+        .get_mut(&busy[0])
+        .expect("a page")
+        .text
+        .clear();
+    muted.patch(&cluster, json!({"replicas": 0}));
     cluster.start_operator();
     let is_replaced = |names: &[String], _: &Value| names.len() == 1 && names != old;
     signaled
@@ -175,6 +184,23 @@ async fn old_releases_stop_taking_tasks() {
         .await;
     let is_empty = |names: &[String], _: &Value| names.is_empty();
     unused.until(&cluster, "it is gone", is_empty).await;
+    muted.until_probed(&cluster, &busy).await;
+    assert_eq!(
+        muted.until(&cluster, "it is listed", |_, _| true).await,
+        busy
+    );
+}
+
+/// Returns the Fleet with a busy worker whose pod records that it has had a sample.
+async fn record_a_sample(cluster: &Cluster) -> Probed {
+    let mut fleet = Probed::create(cluster, "muted", 1, "tasks 1").await;
+    fleet
+        .until(cluster, "it is busy", is_ready_with(1, 1))
+        .await;
+    cluster
+        .until_ok("kubectl -n muted get pods -o yaml | grep sampled-run")
+        .await;
+    fleet
 }
 
 /// The workers always have a task.
@@ -243,9 +269,29 @@ async fn choose_the_least_loaded(cluster: &Cluster) -> Probed {
         .await;
     assert_eq!(kept, [&*names[0], &names[2]]);
 
+    // The empty page of a new release may come from a broken exporter, until one worker has a sample.
     fleet.patch(cluster, json!({"replicas": 1, "template": release(2)}));
+    let is_available_but_busy = |names: &[String], fleet: &Value| {
+        let is_ready = names.len() == 1 && condition(fleet, "Ready").is_some();
+        is_ready && fleet["status"]["busyReplicas"] == 1
+    };
+    let first = fleet
+        .until(cluster, "the release is available", is_available_but_busy)
+        .await;
+    fleet.until_probed(cluster, &first).await;
+    assert!(is_available_but_busy(
+        &first,
+        &cluster.tasks("loaded").await
+    ));
+    "tasks 0".clone_into(&mut fleet.pages().get_mut(&first[0]).expect("a page").text);
     fleet
-        .until(cluster, "the release is available", is_ready_with(0, 1))
+        .until(cluster, "it is idle", is_ready_with(0, 1))
+        .await;
+    cluster.sh(&format!("kubectl -n loaded delete pod {}", first[0]));
+    let is_replaced =
+        |names: &[String], it: &Value| names != first && is_ready_with(0, 1)(names, it);
+    fleet
+        .until(cluster, "another one is idle", is_replaced)
         .await;
     fleet.patch(cluster, json!({"drainBy": null}));
     fleet

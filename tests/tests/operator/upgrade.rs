@@ -2,6 +2,8 @@
 
 use crate::{
     apply,
+    drains::{grant_permissions, until_reason},
+    evictions::install_webhook,
     hardening::{cluster_with_node, on_node},
     is_ready_with,
     kit::condition,
@@ -43,6 +45,12 @@ async fn upgrade_replaces_no_pod() {
     if is_first {
         container["env"] = json!([{"name": "A", "value": "1"}, {"name": "A", "value": "2"}]);
     }
+    // The webhook replaces these two fields, of which version 0.1 has only the first.
+    fleet["spec"]["protectBusy"] = true.into();
+    if !is_first {
+        fleet["spec"]["surviveDrains"] = true.into();
+    }
+    grant_permissions(&cluster);
     cluster.sh(&apply("shop", &fleet).replace("apply", "create"));
     cluster.sh(&apply("other", &on_node("tasks", 2)));
     cluster.start_operator_with(Some(&released), &[]);
@@ -51,11 +59,20 @@ async fn upgrade_replaces_no_pod() {
         .await;
     cluster.sh("kubectl -n other wait fleet/tasks --for=condition=Ready --timeout=120s");
     let silent = cluster.workers("other").await;
+    let protection = "kubectl -n shop get pods,pdb -o yaml | grep -E 'do-not-disrupt|minAvailable'";
+    let is_protected = |_: &[_], _: &_| {
+        let found = cluster.sh(&format!("{protection} || true"));
+        found.contains("do-not-disrupt") && (is_first || found.contains("minAvailable"))
+    };
+    cluster
+        .work_until("they are protected", &before[..1], is_protected)
+        .await;
 
     cluster.take_operator().kill().await;
     cluster.sh("evenkeel crd | kubectl apply -f -");
     cluster.until_ok("kubectl explain fleet.spec.drainBy").await;
-    cluster.start_operator();
+    let flags = install_webhook(&cluster).await;
+    cluster.start_operator_with(None, &flags);
     // The status of a recent release looks like the new operator's, so it can't show the adoption.
     let is_served = async || cluster.report(&before[0], "idle").await == "continue";
     cluster
@@ -74,6 +91,11 @@ async fn upgrade_replaces_no_pod() {
         );
         assert_eq!(cluster.workers(namespace).await, *workers);
     }
+    cluster.until_ok(&format!("! {protection}")).await;
+    let evictable =
+        "kubectl -n shop get pods -o yaml | grep -c 'safe-to-evict: \"true\"' | grep -x 2";
+    cluster.until_ok(evictable).await;
+    until_reason(&cluster, &before, "DrainProtection", "Protected").await;
     // Old pods keep their tokens and their protection, and those that never report need none.
     cluster.sh(&patch(json!({"replicas": 0})));
     cluster.sh("kubectl -n other scale fleet/tasks --replicas=0");

@@ -235,9 +235,10 @@ async fn survive_other_clients(cluster: &mut Cluster) {
     let failure = cluster.refused("evenkeel wait tasks -n shop");
     assert_has(&failure, "has failed: Deployment web does not exist");
 
-    // The runner must stop at once, or it would replace the pods that the garbage collector deletes.
-    cluster.sh("kubectl -n shop delete fleets --all
-        kubectl -n shop delete pods -l evenkeel.dev/fleet --wait=false");
+    // A deleted Fleet replaces no pod, and goes with its last one.
+    cluster.sh("kubectl -n shop delete fleets --all --wait=false
+        kubectl -n shop delete pods -l evenkeel.dev/fleet --wait=false
+        kubectl -n shop delete fleets --all --timeout=120s");
     tokio::time::sleep(std::time::Duration::from_secs(2)).await;
     assert_eq!(cluster.workers("shop").await, []);
 }

@@ -1,14 +1,11 @@
-//! The PodDisruptionBudget that keeps all of a Fleet's pods from being evicted.
-//!
-//! It demands more pods than any Fleet has. `maxUnavailable: 0` would count surplus and draining workers
-//! as spare, and a budget for busy pods alone would race with each new task.
+//! The PodDisruptionBudget that the operator keeps for a Fleet.
 
 use crate::pods::Pods;
 use evenkeel_api::labels;
 use evenkeel_kube::shared::objects::ObjectError;
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
 use kube::{
-    ResourceExt,
+    Resource, ResourceExt,
     core::{Selector, SelectorExt},
 };
 use serde::de::IgnoredAny;
@@ -16,13 +13,60 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 const MIN_AVAILABLE: u32 = 1_000_000;
-const DESCRIPTION: &str = "Evenkeel's operator moves these pods off a cordoned node once their tasks \
-    have finished. To evict them at once, set the Fleet's surviveDrains to false. If the operator is \
-    gone, delete this budget.";
+const DESCRIPTION: &str = "Evenkeel's operator deletes these pods once their tasks have finished. To \
+    end a task at once, delete its pod. If the operator is gone, delete this budget.";
+
+/// The pods that a Fleet's budget covers.
+#[derive(Clone, Copy)]
+pub(crate) enum Coverage {
+    /// All pods. This standing budget demands more pods than any Fleet has, because
+    /// `maxUnavailable: 0` would count surplus and draining workers as spare.
+    All,
+    /// The pods that drain for an eviction. They have replacements, but Karpenter starts a node for
+    /// them too unless their budget has `maxUnavailable: 0`.
+    Evicted,
+}
+
+impl Coverage {
+    fn spec(self, fleet: &str) -> Value {
+        let mut spec = json!({"selector": {"matchLabels": {labels::FLEET: fleet}}});
+        match self {
+            Self::All => spec["minAvailable"] = MIN_AVAILABLE.into(),
+            Self::Evicted => {
+                spec["maxUnavailable"] = 0.into();
+                spec["selector"]["matchLabels"][labels::EVICTED] = "true".into();
+            }
+        }
+        spec
+    }
+
+    /// Returns a new budget for `fleet`, to which `owner` refers.
+    pub fn manifest(
+        self,
+        fleet: &str,
+        fleet_labels: &BTreeMap<String, String>,
+        owner: &Value,
+    ) -> Value {
+        let mut metadata = json!({"name": name_for(fleet), "labels": fleet_labels,
+            "annotations": {"kubernetes.io/description": DESCRIPTION}, "ownerReferences": [owner]});
+        metadata["labels"][labels::FLEET] = fleet.into();
+        metadata["labels"][labels::MANAGED_BY.0] = labels::MANAGED_BY.1.into();
+        json!({"metadata": metadata, "spec": self.spec(fleet)})
+    }
+}
+
+/// Returns the path of the budgets in a namespace, or in all namespaces.
+pub(crate) fn collection(namespace: Option<&str>) -> String {
+    PodDisruptionBudget::url_path(&(), namespace)
+}
+
+fn name_for(fleet: &str) -> String {
+    format!("evenkeel-{fleet}")
+}
 
 /// The relevant fields of any PodDisruptionBudget.
 #[derive(Clone, PartialEq)]
-pub(super) struct Summary {
+pub(crate) struct Summary {
     /// The Fleet for which the operator has created it.
     pub fleet: Option<String>,
     owner: Option<String>,
@@ -31,11 +75,18 @@ pub(super) struct Summary {
 
 impl Summary {
     pub fn of(budget: PodDisruptionBudget) -> Self {
+        let fleet = budget.labels().get(labels::FLEET);
+        let fleet = fleet.filter(|fleet| name_for(fleet) == budget.name_any());
         Self {
-            fleet: budget.labels().get(labels::FLEET).cloned(),
+            fleet: fleet.cloned(),
             owner: budget.owner_references().first().map(|it| it.uid.clone()),
             spec: budget.spec.unwrap_or_default(),
         }
+    }
+
+    /// Returns whether a budget of the operator covers all pods.
+    pub fn is_standing(&self) -> bool {
+        self.spec.min_available.is_some()
     }
 
     pub fn selects(&self, labels: &BTreeMap<String, String>) -> bool {
@@ -52,12 +103,11 @@ pub(super) struct DisruptionBudget {
 
 impl DisruptionBudget {
     pub fn name(&self) -> String {
-        format!("evenkeel-{}", self.pods.fleet.1)
+        name_for(&self.pods.fleet.1)
     }
 
     fn collection(&self) -> String {
-        let namespace = &self.pods.fleet.0;
-        format!("/apis/policy/v1/namespaces/{namespace}/poddisruptionbudgets")
+        collection(Some(&self.pods.fleet.0))
     }
 
     fn path(&self) -> String {
@@ -65,15 +115,16 @@ impl DisruptionBudget {
     }
 
     /// Creates the budget, or repairs the `existing` one.
-    pub async fn ensure(&self, existing: Option<&Summary>) -> Result<(), ObjectError> {
+    pub async fn ensure(
+        &self,
+        coverage: Coverage,
+        existing: Option<&Summary>,
+    ) -> Result<(), ObjectError> {
         let (namespace, fleet) = &self.pods.fleet;
         let objects = self.pods.context.lanes.budgets.turn(namespace).await;
-        let fleet_label = json!({labels::FLEET: fleet});
-        let spec = json!({"minAvailable": MIN_AVAILABLE, "selector": {"matchLabels": fleet_label}});
+        let spec = coverage.spec(fleet);
         let Some(existing) = existing else {
-            let metadata = json!({"name": self.name(), "labels": self.pods.cluster.object_labels(),
-                "annotations": {"kubernetes.io/description": DESCRIPTION}, "ownerReferences": [self.owner]});
-            let budget = json!({"metadata": metadata, "spec": spec});
+            let budget = coverage.manifest(fleet, &self.pods.cluster.object_labels(), &self.owner);
             // The watch may not show the last create yet.
             return unless(409, objects.create(&self.collection(), &budget).await);
         };

@@ -1,57 +1,85 @@
 //! Updates the budget of one Fleet and the labels of its pods, and describes the result.
 
 use super::{
-    DrainStatus, NOT_PERMITTED,
-    disruption_budget::{DisruptionBudget, Summary},
+    DrainStatus, NOT_PERMITTED, annotations,
+    disruption_budget::{Coverage, DisruptionBudget, Summary},
     nodes,
 };
 use crate::{
+    Context,
     pods::Pods,
+    resource::Key,
     settings::{GROUP, Spec},
     shared_watch::State,
+    status::Status,
 };
 use evenkeel_api::labels;
 use evenkeel_core::{ExecutorId, ExecutorState, Snapshot};
+use evenkeel_port::template::PodTemplate;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, time::Duration};
-use tokio::{sync::watch::Receiver, time::timeout};
+use tokio::{
+    sync::watch::Receiver,
+    time::{Instant, timeout},
+};
 
 /// How long an update waits for the first lists.
 const LIST_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a budget stays without an evicted pod. The webhook creates it before it labels the pod.
+const UNUSED_BUDGET_LIFETIME: Duration = Duration::from_secs(4);
 /// Maximum number of pods that the status names.
 const MAX_NAMED: usize = 5;
+const END_OF_TASKS: &str = "the end of its tasks";
 
-/// The parts of the template that the protection depends on.
+/// How a Fleet's workers are protected.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Method {
+    Webhook,
+    StandingBudget,
+    None,
+}
+
+/// The parts of the spec and of the operator's options that the protection depends on.
 pub(super) struct Wanted {
-    pod_labels: BTreeMap<String, String>,
-    /// Whether a replacement can start on a marked node.
-    may_return: bool,
+    pub method: Method,
+    template: PodTemplate,
+    /// Whether the controller maintains the annotations for node autoscalers.
+    protects_busy: bool,
 }
 
 impl Wanted {
-    /// Returns `None` if the spec wants no protection.
-    pub fn of(spec: &Spec) -> Option<Self> {
-        let template = spec.settings.file.groups[GROUP].template.value();
-        spec.survives_drains.then(|| Self {
-            pod_labels: Deserialize::deserialize(&template["metadata"]["labels"])
-                .unwrap_or_default(),
-            may_return: nodes::ignores_marks(template),
-        })
+    pub fn of(context: &Context, spec: &Spec) -> Self {
+        let method = match context.webhook {
+            Some(_) => Method::Webhook,
+            None if context.options.standing_budgets || spec.survives_drains => {
+                Method::StandingBudget
+            }
+            None => Method::None,
+        };
+        Self {
+            method,
+            template: spec.settings.file.groups[GROUP].template.clone(),
+            protects_busy: spec.settings.file.config.shrinking.protect_busy,
+        }
     }
 }
 
-struct Subscription {
-    nodes: Receiver<State<()>>,
-    budgets: Receiver<State<Summary>>,
-}
+type Budgets = BTreeMap<Key, Summary>;
+/// The reason and the message of a false condition `DrainProtection`.
+type Problem = (&'static str, String);
 
 pub(super) struct Protection {
     budget: DisruptionBudget,
-    subscription: Option<Subscription>,
+    nodes: Option<Receiver<State<()>>>,
+    budgets: Option<Receiver<State<Summary>>>,
     /// For each marked node, the newest worker at the time when the mark was first seen.
     newest_at_mark: BTreeMap<String, Option<(u32, u32)>>,
+    /// Since when the budget has covered no evicted pod.
+    unused_since: Option<Instant>,
     pub status: DrainStatus,
+    /// Whether the pods are annotated so that node autoscalers may evict them.
+    pub allows_evictions: bool,
 }
 
 fn age_rank(id: ExecutorId) -> (u32, u32) {
@@ -65,25 +93,34 @@ async fn current<T: Clone>(state: &mut Receiver<State<T>>) -> State<T> {
 }
 
 impl Protection {
-    pub fn new(pods: Pods, owner: Value, may_have_budget: bool) -> Self {
+    pub fn new(pods: Pods, owner: Value, stored: &Status) -> Self {
+        let context = &pods.context;
+        let is_used = context.webhook.is_some() || context.options.standing_budgets;
         Self {
             budget: DisruptionBudget { pods, owner },
-            subscription: None,
+            nodes: None,
+            budgets: None,
             newest_at_mark: BTreeMap::new(),
-            status: match may_have_budget {
+            unused_since: None,
+            status: match is_used || stored.may_have_budget() {
                 true => DrainStatus::Unknown,
                 false => DrainStatus::Off,
             },
+            allows_evictions: stored.allows_evictions,
         }
     }
 
-    pub async fn update(&mut self, wanted: Option<Wanted>, snapshot: &Snapshot) {
+    pub async fn update(&mut self, wanted: Wanted, snapshot: &Snapshot) {
         if !self.budget.pods.context.term.is_active() {
             return;
         }
-        let status = match wanted {
-            Some(wanted) => self.protect(wanted, snapshot).await,
-            None => self.turn_off(snapshot).await,
+        if wanted.method != Method::Webhook {
+            self.annotate_pods(&wanted, snapshot).await;
+        }
+        let status = match wanted.method {
+            Method::Webhook => self.support_webhook(&wanted, snapshot).await,
+            Method::StandingBudget => self.block_evictions(&wanted, snapshot).await,
+            Method::None => self.turn_off(snapshot).await,
         };
         let Some(status) = status else {
             return;
@@ -111,7 +148,7 @@ impl Protection {
     }
 
     async fn turn_off(&mut self, snapshot: &Snapshot) -> Option<DrainStatus> {
-        (self.subscription, self.newest_at_mark) = Default::default();
+        (self.nodes, self.budgets, self.newest_at_mark) = Default::default();
         self.label_pods(snapshot, |_, _| false).await;
         if self.status == DrainStatus::Off {
             return None;
@@ -125,25 +162,103 @@ impl Protection {
         })
     }
 
-    fn stuck_budget(&self, error: &str) -> (&'static str, String) {
+    fn stuck_budget(&self, error: &str) -> Problem {
         let name = self.budget.name();
         let message =
             format!("delete PodDisruptionBudget {name}, which blocks every drain: {error}");
         ("StaleBudget", message)
     }
 
-    async fn protect(&mut self, wanted: Wanted, snapshot: &Snapshot) -> Option<DrainStatus> {
-        let watches = &self.budget.pods.context.drains;
-        let subscription = self.subscription.get_or_insert_with(|| Subscription {
-            nodes: watches.nodes.subscribe(),
-            budgets: watches.budgets.subscribe(),
-        });
-        let nodes = current(&mut subscription.nodes).await;
-        let budgets = current(&mut subscription.budgets).await;
+    async fn current_budgets(&mut self) -> State<Summary> {
+        let watch = &self.budget.pods.context.drains.budgets;
+        current(self.budgets.get_or_insert_with(|| watch.subscribe())).await
+    }
+
+    /// Covers the evicted pods with a budget. Removes the protection of an earlier operator once the
+    /// webhook is known to work.
+    async fn support_webhook(
+        &mut self,
+        wanted: &Wanted,
+        snapshot: &Snapshot,
+    ) -> Option<DrainStatus> {
+        let pods = self.budget.pods.clone();
+        let health = pods.context.webhook.as_ref()?.health.subscribe();
+        let health = (health.borrow().of(&pods.fleet)).map(|it| it.map_err(str::to_owned));
+        let is_working = health == Some(Ok(()));
+        let evicted = snapshot.executors();
+        let evicted = evicted.filter(|(_, it)| it.worker().evicted && !it.has_ended());
+        let delay =
+            list_pods(evicted.filter_map(|(id, worker)| {
+                Some(self.describe_wait(id, worker.node()?, END_OF_TASKS))
+            }));
+        let problem = match self.current_budgets().await {
+            State::Known(budgets) => {
+                self.cover_evicted(&budgets, delay.is_some(), is_working)
+                    .await
+            }
+            State::Forbidden(refusal) => Some(not_permitted(&refusal)),
+            State::Unknown => return None,
+        };
+        if is_working {
+            self.label_pods(snapshot, |_, _| false).await;
+            self.annotate_pods(wanted, snapshot).await;
+        }
+        let unreachable = health?.err().map(|error| ("WebhookUnreachable", error));
+        let problem = unreachable.or(problem);
+        Some(DrainStatus::On { problem, delay })
+    }
+
+    /// Keeps the budget for exactly as long as there are evicted pods, because some managed upgrades
+    /// refuse to begin while such a budget exists.
+    async fn cover_evicted(
+        &mut self,
+        budgets: &Budgets,
+        has_evicted: bool,
+        is_webhook_working: bool,
+    ) -> Option<Problem> {
+        let key = (self.budget.pods.fleet.0.clone(), self.budget.name());
+        let own = budgets.get(&key).filter(|it| it.fleet.is_some());
+        let is_unused = own.is_some() && !has_evicted;
+        self.unused_since = is_unused.then(|| self.unused_since.unwrap_or_else(Instant::now));
+        let is_new = (self.unused_since).is_some_and(|at| at.elapsed() < UNUSED_BUDGET_LIFETIME);
+        match own {
+            Some(own) if own.is_standing() && !is_webhook_working => None,
+            _ if has_evicted => self.write_budget(Coverage::Evicted, budgets).await.err(),
+            Some(_) if is_new => None,
+            Some(_) => Some(self.stuck_budget(&self.budget.delete().await.err()?.message)),
+            None => None,
+        }
+    }
+
+    /// Gives the pods of earlier operators the annotations of new ones, if the method has changed.
+    async fn annotate_pods(&mut self, wanted: &Wanted, snapshot: &Snapshot) {
+        let allows_evictions = wanted.method == Method::Webhook;
+        if self.allows_evictions == allows_evictions {
+            return;
+        }
+        let patch = annotations::patch(wanted.template.value(), allows_evictions);
+        for (id, worker) in snapshot.executors().filter(|_| !wanted.protects_busy) {
+            let is_adopted = id.incarnation < snapshot.incarnation() && !worker.has_ended();
+            if is_adopted && self.budget.pods.patch(id, &patch).await.is_error() {
+                return;
+            }
+        }
+        self.allows_evictions = allows_evictions;
+    }
+
+    /// Keeps the standing budget, and labels the pods on marked nodes.
+    async fn block_evictions(
+        &mut self,
+        wanted: &Wanted,
+        snapshot: &Snapshot,
+    ) -> Option<DrainStatus> {
+        let watch = &self.budget.pods.context.drains.nodes;
+        let nodes = current(self.nodes.get_or_insert_with(|| watch.subscribe())).await;
+        let (budgets, template) = (self.current_budgets().await, wanted.template.value());
         let (problem, marked) = match (nodes, budgets) {
             (State::Known(nodes), State::Known(budgets)) => {
                 let marked = nodes.keys().map(|(_, name)| name.clone()).collect();
-                (self.keep_budget(wanted.pod_labels, &budgets).await, marked)
+                (self.keep_budget(template, &budgets).await, marked)
             }
             (State::Forbidden(refusal), _) | (_, State::Forbidden(refusal)) => {
                 // Workers that are already moving finish without the permissions.
@@ -163,7 +278,7 @@ impl Protection {
             self.newest_at_mark.entry(node).or_insert(newest);
         }
         // A replacement that can start on the marked node must stay, or it would be replaced forever.
-        let may_return = wanted.may_return;
+        let may_return = nodes::ignores_marks(template);
         let is_displaced = |id: ExecutorId, node: &str| {
             let newest = self.newest_at_mark.get(node);
             newest.is_some_and(|newest| !may_return || Some(age_rank(id)) <= *newest)
@@ -174,9 +289,8 @@ impl Protection {
     }
 
     /// Removes the budget, which would block drains forever while the operator cannot see them.
-    async fn give_up_budget(&self, refusal: &str) -> (&'static str, String) {
-        let advice = "install the operator with the chart's value surviveDrains=true";
-        let not_permitted = (NOT_PERMITTED, format!("{advice}: {refusal}"));
+    async fn give_up_budget(&self, refusal: &str) -> Problem {
+        let not_permitted = not_permitted(refusal);
         if self.status.is_not_permitted() {
             return not_permitted;
         }
@@ -186,22 +300,28 @@ impl Protection {
         }
     }
 
-    /// Creates or repairs the budget. Returns the problem, if there is one.
-    async fn keep_budget(
-        &self,
-        mut pod_labels: BTreeMap<String, String>,
-        budgets: &BTreeMap<(String, String), Summary>,
-    ) -> Option<(&'static str, String)> {
-        let ((namespace, fleet), name) = (&self.budget.pods.fleet, self.budget.name());
-        let own = budgets.get(&(namespace.clone(), name.clone()));
-        if own.is_some_and(|it| it.fleet.as_ref() != Some(fleet)) {
+    /// Creates or repairs the budget.
+    async fn write_budget(&self, coverage: Coverage, budgets: &Budgets) -> Result<(), Problem> {
+        let name = self.budget.name();
+        let own = budgets.get(&(self.budget.pods.fleet.0.clone(), name.clone()));
+        if own.is_some_and(|it| it.fleet.is_none()) {
             let message = format!("rename PodDisruptionBudget {name}, whose name the Fleet needs");
-            return Some(("ConflictingBudget", message));
+            return Err(("ConflictingBudget", message));
         }
-        if let Err(error) = self.budget.ensure(own).await {
+        self.budget.ensure(coverage, own).await.map_err(|error| {
             let message = format!("cannot write PodDisruptionBudget {name}: {error}");
-            return Some(("BudgetFailed", message));
+            ("BudgetFailed", message)
+        })
+    }
+
+    /// Keeps the standing budget. Returns the problem, if there is one.
+    async fn keep_budget(&self, template: &Value, budgets: &Budgets) -> Option<Problem> {
+        if let Err(problem) = self.write_budget(Coverage::All, budgets).await {
+            return Some(problem);
         }
+        let ((namespace, fleet), name) = (&self.budget.pods.fleet, self.budget.name());
+        let pod_labels = BTreeMap::deserialize(&template["metadata"]["labels"]);
+        let mut pod_labels = pod_labels.unwrap_or_default();
         pod_labels.insert(labels::FLEET.to_owned(), fleet.clone());
         pod_labels.insert(labels::GROUP.to_owned(), GROUP.to_owned());
         let ((_, other), _) = budgets
@@ -244,15 +364,28 @@ impl Protection {
                 _ if worker.has_ended() => return None,
                 true if is_displaced(id, node) => "its replacement",
                 true => "someone to delete it, because its template ignores the cordon",
-                false => "the end of its tasks",
+                false => END_OF_TASKS,
             };
-            let pod = self.budget.pods.name(id);
-            Some(format!("pod {pod} on node {node} waits for {waits_for}"))
+            Some(self.describe_wait(id, node, waits_for))
         };
-        let mut pods = snapshot.executors().filter_map(describe);
-        let mut parts: Vec<_> = pods.by_ref().take(MAX_NAMED).collect();
-        let more = pods.count();
-        parts.extend((more > 0).then(|| format!("{more} more pods wait")));
-        (!parts.is_empty()).then(|| parts.join("; "))
+        list_pods(snapshot.executors().filter_map(describe))
     }
+
+    fn describe_wait(&self, id: ExecutorId, node: &str, waits_for: &str) -> String {
+        let pod = self.budget.pods.name(id);
+        format!("pod {pod} on node {node} waits for {waits_for}")
+    }
+}
+
+/// Joins the descriptions of the first pods, and counts the others.
+fn list_pods(mut pods: impl Iterator<Item = String>) -> Option<String> {
+    let mut parts: Vec<_> = pods.by_ref().take(MAX_NAMED).collect();
+    let more = pods.count();
+    parts.extend((more > 0).then(|| format!("{more} more pods wait")));
+    (!parts.is_empty()).then(|| parts.join("; "))
+}
+
+fn not_permitted(refusal: &str) -> Problem {
+    let advice = "grant the operator the permissions that the chart has for its drainProtection";
+    (NOT_PERMITTED, format!("{advice}: {refusal}"))
 }

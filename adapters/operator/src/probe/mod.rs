@@ -7,12 +7,14 @@ mod connector;
 mod headers;
 mod json;
 mod metric;
+mod sampled_runs;
 mod samples;
 
 pub(super) use self::{
     accepted::{Accepted, Candidates},
     headers::Secrets,
-    samples::Samples,
+    sampled_runs::SampledRuns,
+    samples::{Meaning, Samples},
 };
 
 use self::{connector::CONNECTOR, headers::Header, json::Path, metric::Series, samples::Absence};

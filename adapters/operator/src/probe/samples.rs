@@ -18,6 +18,17 @@ pub(crate) enum Absence {
     EmptyPage,
 }
 
+/// What a page without a matching sample shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Meaning {
+    /// The worker has no task.
+    Zero,
+    /// The worker has started, and may have a task.
+    Running,
+    /// The probe has failed.
+    Nothing,
+}
+
 /// For each [series](super::Probe::series) that a worker has had a sample of, the hashes of the
 /// templates of such workers. The Fleet's status stores this.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -28,22 +39,24 @@ impl Samples {
         self.0.entry(series).or_default().insert(template);
     }
 
-    /// Returns whether a worker without a sample has no task. `had_sample` says whether the same run
-    /// of its containers had one before, so that its exporter has probably failed.
-    pub fn means_zero(
+    /// Returns what a page without a sample shows. `had_sample` says whether the same run of the
+    /// worker had one before, so that its exporter has probably failed.
+    pub fn meaning(
         &self,
         (series, template): (&str, u64),
         absence: Absence,
         had_sample: bool,
-    ) -> bool {
+    ) -> Meaning {
         let templates = self.0.get(series);
         let is_confirmed = templates.is_some_and(|it| it.contains(&template));
         match absence {
-            Absence::Declared => true,
-            Absence::OtherLabels => is_confirmed,
-            Absence::OtherMetrics => is_confirmed && !had_sample,
-            // If a release has renamed the metric, the page of a busy worker is not empty.
-            Absence::EmptyPage => templates.is_some() && !had_sample,
+            Absence::Declared => Meaning::Zero,
+            Absence::OtherLabels if is_confirmed => Meaning::Zero,
+            _ if had_sample => Meaning::Nothing,
+            _ if is_confirmed => Meaning::Zero,
+            // The release may have had no task yet, or it may have broken its exporter.
+            Absence::EmptyPage if templates.is_some() => Meaning::Running,
+            _ => Meaning::Nothing,
         }
     }
 
@@ -60,23 +73,29 @@ impl Samples {
 mod tests {
     use super::*;
     use Absence::{Declared, EmptyPage, OtherLabels, OtherMetrics};
+    use Meaning::{Running, Zero};
 
     #[test]
     fn no_sample_means_zero_only_if_the_selector_is_known_to_be_right() {
         let mut samples = Samples::default();
         samples.record("tasks".to_owned(), 1);
-        let zeros = |samples: &Samples, worker, had_sample| {
+        let with = |meaning, samples: &Samples, worker, had_sample| {
             let mut all = vec![Declared, OtherLabels, OtherMetrics, EmptyPage];
-            all.retain(|absence| samples.means_zero(worker, *absence, had_sample));
+            all.retain(|absence| samples.meaning(worker, *absence, had_sample) == meaning);
             all
         };
-        assert_eq!(zeros(&samples, ("tasks", 1), false).len(), 4);
-        assert_eq!(zeros(&samples, ("tasks", 1), true), [Declared, OtherLabels]);
-        assert_eq!(zeros(&samples, ("tasks", 2), false), [Declared, EmptyPage]);
-        assert_eq!(zeros(&samples, ("tsaks", 1), false), [Declared]);
+        assert_eq!(with(Zero, &samples, ("tasks", 1), false).len(), 4);
+        assert_eq!(
+            with(Zero, &samples, ("tasks", 1), true),
+            [Declared, OtherLabels]
+        );
+        assert_eq!(with(Zero, &samples, ("tasks", 2), false), [Declared]);
+        assert_eq!(with(Running, &samples, ("tasks", 2), false), [EmptyPage]);
+        assert_eq!(with(Zero, &samples, ("tsaks", 1), false), [Declared]);
+        assert_eq!(with(Running, &samples, ("tsaks", 1), false), []);
 
         samples.retain(&["tasks".to_owned()].into(), &[2].into());
-        assert_eq!(zeros(&samples, ("tasks", 1), false), [Declared, EmptyPage]);
+        assert_eq!(with(Zero, &samples, ("tasks", 1), false), [Declared]);
         samples.retain(&BTreeSet::new(), &[2].into());
         assert_eq!(samples, Samples::default());
     }

@@ -1,15 +1,27 @@
-//! MOVE: removes a service's workers from nodes that are about to be drained.
+//! MOVE: removes a service's workers that are evicted, or whose nodes are about to be drained.
 //!
-//! Displaced workers don't count toward the target, so their replacements are created as far as
-//! `max_surge` allows. This step only decides when the others no longer need their help.
+//! Evicted workers drain at once. Displaced workers don't count toward the target, so their
+//! replacements are created as far as `max_surge` allows. The plan only decides when the others no
+//! longer need their help.
 
 use crate::{
-    output::Why,
+    config::Config,
+    output::{Cause, Why},
     plan::WakeReason,
     reconcile::{GroupSummary, Planner},
     service::Service,
-    snapshot::Executor,
+    snapshot::{Executor, Lifecycle},
 };
+
+impl Executor {
+    /// Starts the drain of a worker whose pod is labeled as evicted.
+    pub(crate) fn drain_if_evicted(&mut self, config: &Config) {
+        if self.worker().service.view.evicted && self.counts() {
+            let drains = self.drains_on_release(config, Why::Shrink2);
+            self.lifecycle = Lifecycle::released(Why::Shrink2, Cause::Evicted, drains);
+        }
+    }
+}
 
 impl Planner<'_> {
     /// Removes the displaced workers that are not needed to keep enough workers available.

@@ -226,6 +226,7 @@ impl<S: Scope> Reducer<'_, S> {
         self.apply_disruption_condition(executor, view, &transition);
         self.apply_class_change(id, executor, &transition);
         self.cancel_outdated_deletion(executor, view, &transition);
+        executor.drain_if_evicted(self.config);
     }
 
     /// Compares an observation with the executor's known state. Raises a finding if a finished pod

@@ -263,6 +263,7 @@ impl<S: Scope> Reducer<'_, S> {
         if let Some(kind) = executor.disruption {
             self.disrupt(executor, kind, None);
         }
+        executor.drain_if_evicted(self.config);
     }
 
     /// SHRINK-5: counts the removal of one excess executor against the delete rate limit.

@@ -75,6 +75,12 @@ impl Objects {
         self.request("delete", Method::DELETE, path, None).await
     }
 
+    /// Deletes the object at `path` with these `DeleteOptions`.
+    pub async fn delete_with(&self, path: &str, options: &Value) -> Result<Value, ObjectError> {
+        self.request("delete", Method::DELETE, path, Some((JSON, options)))
+            .await
+    }
+
     /// Sends a JSON patch if `patch` is an array, and a merge patch otherwise.
     pub async fn patch<T: DeserializeOwned>(
         &self,

@@ -1,0 +1,2 @@
+{{- /* `helm upgrade --reuse-values` leaves out the defaults of new values. */}}
+{{- define "evenkeel.drainProtection" }}{{ .Values.drainProtection | default "webhook" }}{{ end }}

@@ -1,0 +1,79 @@
+//! MOVE: decides what the request to evict a worker does.
+//!
+//! The decision needs only the pod and its disruption budgets, so a standby operator can make it. It
+//! never admits the eviction of a live pod as it is, because its worker could take a task before the
+//! API server deletes it.
+
+use crate::{
+    input::Phase,
+    observed::{PodView, RecordedState},
+};
+
+/// The status of a user's `PodDisruptionBudget` that selects the pod.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Budget {
+    /// Whether the status describes the budget's latest spec.
+    pub is_current: bool,
+    /// The number of Ready pods that may be disrupted.
+    pub disruptions_allowed: u32,
+    /// Whether a pod that is not Ready may be disrupted without counting against that number.
+    pub allows_unready: bool,
+    /// Whether an earlier request has already reserved a disruption for this pod.
+    pub is_reserved: bool,
+}
+
+/// The response to an eviction, and the writes that must precede it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Decision {
+    /// Admit the eviction, which cannot interrupt a task.
+    Admit,
+    /// Refuse the eviction, because the worker is already draining for an earlier one.
+    Wait,
+    /// Refuse the eviction, because the pod's budget forbids it or the pod has several budgets.
+    Forbid,
+    /// Remove the worker.
+    Remove {
+        /// Whether to reserve a disruption in the budget first, provided that it has not changed.
+        reserves: bool,
+        /// How to remove the worker.
+        removal: Removal,
+    },
+}
+
+/// How an evicted worker is removed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Removal {
+    /// Delete the pod at the observed revision, which shows that it has no task. Then admit the
+    /// eviction.
+    Delete,
+    /// Label the pod as evicted, so that the controller drains it. Then refuse the eviction.
+    Drain,
+}
+
+/// Decides on the eviction of a worker's `pod`. The `budgets` apply as they do in the API server.
+#[must_use]
+pub fn decide(pod: &PodView, budgets: &[Budget], is_dry_run: bool) -> Decision {
+    let remove = |reserves, removal| Decision::Remove { reserves, removal };
+    if pod.deleting.is_some() || matches!(pod.phase, Phase::Succeeded | Phase::Failed) {
+        return Decision::Admit;
+    }
+    if pod.worker.evicted {
+        return Decision::Wait;
+    }
+    let removal = match pod.worker.recorded {
+        _ if is_dry_run => return Decision::Admit,
+        _ if pod.phase == Phase::Pending => return remove(false, Removal::Delete),
+        // The worker is leaving anyway, so its eviction disrupts nothing.
+        RecordedState::Draining => return remove(false, Removal::Drain),
+        RecordedState::Silent => Removal::Delete,
+        _ => Removal::Drain,
+    };
+    match budgets {
+        [] => remove(false, removal),
+        [budget] if budget.is_reserved || budget.allows_unready && !pod.ready => {
+            remove(false, removal)
+        }
+        [budget] if budget.is_current && budget.disruptions_allowed > 0 => remove(true, removal),
+        _ => Decision::Forbid,
+    }
+}
