@@ -342,6 +342,13 @@ impl Controller {
         if groups.is_empty() {
             return;
         }
+        // A new group usually has the config that applied to its name before. A halt is the
+        // exception, because any change of the config may lift it.
+        let is_unchanged = |(group, config): (&Group, _)| self.config.group(group) == config;
+        if groups.iter().all(is_unchanged) && !self.snapshot.is_halted() {
+            self.config.groups.extend(groups.clone());
+            return self.snapshot.forget_gone_groups(&self.config);
+        }
         let mut config = self.config.clone();
         config.groups.extend(groups.clone());
         self.reconfigure(config);

@@ -299,7 +299,7 @@ proptest! {
 }
 
 /// Returns how many groups are visited to start `groups` groups of two, and then to replace a failed
-/// executor while another group waits for a drain.
+/// executor and add a group while another group waits for a drain.
 fn count_visits(groups: usize) -> [u64; 2] {
     let mut config = defaults::config();
     config.growing.max_in_flight = 8;
@@ -313,6 +313,10 @@ fn count_visits(groups: usize) -> [u64; 2] {
     world.set_phase(ExecutorId::new(1, 1), Phase::Failed);
     world.settle();
     assert_eq!(world.controller.status().groups[&group(0)].serving, 2);
+    let added = group(groups);
+    (world.controller).configure(&BTreeMap::from([(added.clone(), defaults::group())]));
+    world.change(|change| change.groups = BTreeMap::from([(added, spec(1, 7))]));
+    world.settle();
     [to_start, world.controller.visited_groups() - before]
 }
 

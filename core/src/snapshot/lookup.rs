@@ -27,6 +27,8 @@ pub(crate) enum GroupSet {
     Gang,
     /// NEXT: new executors are created from a fallback.
     OnFallback,
+    /// SHRINK-4: nothing but the group's state remains.
+    Gone,
     /// MORE: a memory size was given up.
     RefusedMemory,
 }
@@ -43,6 +45,7 @@ fn memberships(config: &Config, group: &Group, state: &GroupState) -> [bool; GRO
         state.slow_start.is_some(),
         state.gang != Gang::default() || minimum.is_some_and(|it| state.has_too_few(&it)),
         state.templates.in_use().is_some(),
+        state.is_gone(),
         state.memory_sizes.refused.is_some(),
     ]
 }
@@ -168,6 +171,14 @@ impl Snapshot {
     pub(crate) fn groups_in(&self, set: GroupSet) -> impl Iterator<Item = (&Group, &GroupState)> {
         let names = super::iter_sparse(&self.lookup.sets[set as usize]);
         names.filter_map(|group| Some((group, self.groups.get(group)?)))
+    }
+
+    /// Removes the state of the groups that were removed earlier, as far as it has expired.
+    pub(crate) fn forget_gone_groups(&mut self, config: &Config) {
+        self.refresh_lookup(config);
+        for group in super::keys_where(self.groups_in(GroupSet::Gone), |_, _| true) {
+            self.refresh_group(&group);
+        }
     }
 
     pub(crate) fn has_group_in(&self, set: GroupSet) -> bool {

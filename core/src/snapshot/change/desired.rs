@@ -12,23 +12,26 @@ use crate::{
 impl Reducer<'_> {
     pub(crate) fn apply_desired(&mut self, change: &DesiredChange) {
         let before = (self.desired_known, self.suspended, self.shutdown);
-        let mut groups_changed = false;
+        // The groups that are added to the desired state or removed from it.
+        let mut changed = Vec::new();
         if let Some(whole) = &change.whole {
             self.desired_known = true;
             for group in keys_where(self.groups.iter(), |it, _| !whole.contains_key(it)) {
-                groups_changed |= self.set_spec(&group, None);
+                changed.extend(self.set_spec(&group, None).then_some(group));
             }
         }
         let specs = change.whole.iter().flatten().chain(&change.groups);
         for (group, spec) in specs {
-            groups_changed |= self.set_spec(group, Some(spec));
+            changed.extend(self.set_spec(group, Some(spec)).then(|| group.clone()));
         }
         for group in &change.remove {
-            groups_changed |= self.set_spec(group, None);
+            changed.extend(self.set_spec(group, None).then(|| group.clone()));
         }
         // The state of groups that were removed earlier may have expired by now.
-        if change.whole.is_some() || !change.remove.is_empty() {
+        if change.whole.is_some() {
             self.refresh_groups();
+        } else if !change.remove.is_empty() {
+            self.snapshot.forget_gone_groups(self.config);
         }
         if let Some(suspend) = change.suspend {
             self.suspended = suspend;
@@ -42,10 +45,13 @@ impl Reducer<'_> {
         if change.resume_after_halt {
             self.resume();
         }
-        if groups_changed || before != (self.desired_known, self.suspended, self.shutdown) {
-            for id in self.ids_where(|_| true) {
-                self.sync_lifecycle(id);
-            }
+        let mut ids = match before == (self.desired_known, self.suspended, self.shutdown) {
+            true => changed.iter().flat_map(|it| self.member_ids(it)).collect(),
+            false => self.ids_where(|_| true),
+        };
+        ids.sort_unstable();
+        for id in ids {
+            self.sync_lifecycle(id);
         }
         for id in &change.release {
             self.order_removal(*id, Removal::Release);
