@@ -119,12 +119,18 @@ impl Status {
 
     /// Compares two statuses of a controller, except for their precise reasons. Older flight records
     /// lack those, so they can affect neither when a status is emitted nor whether a replay matches.
-    pub(crate) fn eq_ignoring_reasons(&self, other: &Self) -> bool {
-        let mut changes = self.changes_since(other);
+    ///
+    /// `equal` are earlier versions of both that are known to be equal in this sense.
+    pub(crate) fn eq_ignoring_reasons(&self, other: &Self, equal: [&Self; 2]) -> bool {
+        let mut changes = (self.changes_since(equal[0])).chain(other.changes_since(equal[1]));
         self.at_target == other.at_target
             && self.findings == other.findings
-            && changes
-                .all(|(_, old, new)| old.zip(new).is_some_and(|(a, b)| a.eq_ignoring_reasons(b)))
+            && changes.all(
+                |(group, ..)| match (self.groups.get(group), other.groups.get(group)) {
+                    (Some(own), Some(other)) => own.eq_ignoring_reasons(other),
+                    (own, other) => own == other,
+                },
+            )
     }
 }
 

@@ -1,7 +1,7 @@
 //! Reads a flight record into a page, and follows the record as it grows.
 
 use super::{Builder, Lane, Mark, Page, Source};
-use evenkeel_core::{ExecutorId, Group, flight::Head};
+use evenkeel_core::{ExecutorId, Group, Output, flight::Head};
 use evenkeel_runtime::{ReplayError, Steps, open_record, redacted};
 use serde::{Serialize, de::DeserializeOwned};
 use std::io::BufRead;
@@ -73,8 +73,14 @@ impl<R: BufRead> History<R> {
     pub fn read_steps(&mut self) -> Result<(), ReplayError> {
         let (steps, builder, messages) = (&mut self.steps, &mut self.builder, self.messages);
         while let Some(step) = steps.next() {
-            let (line, step) = step?;
-            let step = messages.apply(line, step)?;
+            let (line, mut step) = step?;
+            step.input = messages.apply(line, step.input)?;
+            // A status has no messages, and a copy would not share its groups with the previous one.
+            for output in &mut step.outputs {
+                if !matches!(output, Output::Status(_)) {
+                    *output = messages.apply(line, output.clone())?;
+                }
+            }
             if let Some(head) = self.head.take() {
                 builder.begins(FLIGHT_PROCESS, step.at, head);
             }

@@ -14,10 +14,11 @@ use crate::{
     controller::Controller,
     observed::Input,
     output::Output,
+    plan::Status,
     types::{Group, Name, Time},
 };
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// The format that this version writes and reads.
 pub const FORMAT: u32 = 2;
@@ -82,6 +83,8 @@ impl Entry {
 pub struct Replay {
     controller: Controller,
     steps: u64,
+    /// The latest replayed and recorded statuses that have matched.
+    matched: [Arc<Status>; 2],
 }
 
 /// The first difference between a replay and its record.
@@ -113,6 +116,7 @@ impl Replay {
         Self {
             controller,
             steps: 0,
+            matched: Default::default(),
         }
     }
 
@@ -128,7 +132,12 @@ impl Replay {
         let first_difference =
             (0..output_count).find(|n| match (replayed.get(*n), step.outputs.get(*n)) {
                 (Some(Output::Status(replayed)), Some(Output::Status(recorded))) => {
-                    !replayed.eq_ignoring_reasons(recorded)
+                    let equal = self.matched.each_ref().map(Arc::as_ref);
+                    let matches = replayed.eq_ignoring_reasons(recorded, equal);
+                    if matches {
+                        self.matched = [replayed.clone(), recorded.clone()];
+                    }
+                    !matches
                 }
                 (replayed, recorded) => replayed != recorded,
             });
