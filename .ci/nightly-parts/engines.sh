@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs async engines in the simulation: the search of the runtime, the examples, and a test with tokio's seed.
+# Runs async engines in the simulation: the search of the runtime, the examples, the planted bugs, and a test with tokio's seed.
 # SEARCH_ROUND=N selects the Nth range of seeds.
 source .ci/lib/common.sh
 
@@ -20,4 +20,6 @@ step lint cargo clippy "${package[@]}" --all-targets -- -D warnings
 step runtime search_runtime
 step jobs cargo run "${package[@]}" --profile search --example jobs 2000
 step network cargo run "${package[@]}" --profile search --example network 500
+step workers env WORKERS_SEEDS=2000 cargo test "${package[@]}" --profile search --test outside workers::
+step planted cargo test "${package[@]}" --profile search --test planted -- --ignored --nocapture
 step tokio-seed test_with_tokio_seed

@@ -4,7 +4,7 @@ use crate::{
     Simulation,
     duties::Duties,
     state::{Log, State},
-    trace::{Event, seconds},
+    trace::{Entry, seconds},
 };
 use evenkeel::{
     ExecutorId, Shutdown, Status, Time,
@@ -171,6 +171,10 @@ impl State {
             }
             message += &checks.describe_fleet();
         }
+        if let Some(omission) = self.log.omission.take() {
+            let at = seconds(omission.at.unwrap_or_default().0);
+            message += &format!("\nThe first sign came at {at}: {}", omission.message);
+        }
         self.fail("timeout", message);
     }
 }
@@ -293,8 +297,8 @@ impl FleetState<'_> {
     }
 
     fn on_input(&mut self, process: u32, controller: &Controller, at: Time, input: &Input) {
-        let event = Event::Input(Box::new(input.clone()));
-        self.log.push(self.now(), event);
+        let entry = Entry::Input(self.now(), Box::new(input.clone()));
+        self.log.entries.push(entry);
         let checks = &mut *self.checks;
         checks.duties.on_input(process, self.world.now(), input);
         match input {
@@ -332,10 +336,10 @@ impl FleetState<'_> {
             Output::Notice(notice) => {
                 let now = self.now();
                 let event = match self.is_first {
-                    true => Event::Notice(notice.clone()),
-                    false => Event::Text(format!("notice of fleet {}: {notice}", self.fleet)),
+                    true => format!("notice: {notice}"),
+                    false => format!("notice of fleet {}: {notice}", self.fleet),
                 };
-                self.log.push(now, event);
+                self.log.record(now, &event);
                 let duties = &mut self.checks.duties;
                 duties.on_notice(process, now, notice, controller.config());
             }
@@ -394,8 +398,14 @@ impl FleetState<'_> {
     }
 
     pub fn check_duties(&mut self) {
-        if let Some((key, message)) = self.checks.duties.overdue(self.now()) {
+        if self.log.omission.is_none()
+            && self.log.problem.is_none()
+            && let Some((key, message)) = self.checks.duties.overdue(self.now())
+        {
             self.fail(key, message);
+            self.log.omission = self.log.problem.take();
+            let event = format!("the report of a {key} is overdue");
+            self.log.record(self.now(), &event);
         }
     }
 

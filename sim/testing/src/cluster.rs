@@ -5,16 +5,18 @@
 
 use crate::{
     checks::Sent,
+    inject::{Moment, REQUESTS, RESPONSES},
     state::{State, lock},
+    trace::describe_input,
 };
 use async_trait::async_trait;
 use evenkeel::{
     Cluster, Span,
     api::waits::{self, PendingReason},
     core::{
-        Name, Revision,
+        Name, Output, Revision,
         input::Failure,
-        observed::{Error, Listing, Outcome, WatchEnd, WatchEvent},
+        observed::{Error, Input, Listing, Outcome, Report, WatchEnd, WatchEvent},
     },
     fake::{self, Kind, WatchId, World},
     port::{
@@ -79,6 +81,14 @@ impl Connection {
         Some(self.state()).filter(|state| state.driver == Some(self.driver))
     }
 
+    /// Waits while this direction of the link to the API server is cut.
+    async fn wait_for_link(&self, direction: &str) {
+        let remaining = |state: &State| Some(state.end_of(direction)?.since(state.now()));
+        while let Some(remaining) = { remaining(&self.state()) } {
+            sleep(remaining.max(Span(1)).into()).await;
+        }
+    }
+
     /// Sends a request, which `handle` executes when it arrives. Its second argument is whether the
     /// sender has stopped waiting.
     async fn request<R: Send + 'static>(
@@ -87,6 +97,7 @@ impl Connection {
         describe: impl Fn() -> String,
         handle: impl FnOnce(&mut State, bool) -> R + Send + 'static,
     ) -> R {
+        self.wait_for_link(REQUESTS).await;
         let (reply_tx, reply_rx) = oneshot::channel();
         let round_trip = self.state_if_alive().map(|mut state| {
             let effect = state.intercept(verb, describe);
@@ -108,6 +119,7 @@ impl Connection {
         });
         if let Some(round_trip) = round_trip {
             sleep(round_trip.into()).await;
+            self.wait_for_link(RESPONSES).await;
             if self.state_if_alive().is_some()
                 && let Ok(response) = reply_rx.await
             {
@@ -119,7 +131,8 @@ impl Connection {
 
     /// Applies a write without latency. The only fault that affects it is an outage.
     fn write_immediately(&self, request: &Request) -> Outcome {
-        let Some(mut state) = self.state_if_alive().filter(|it| it.is_api_reachable()) else {
+        let is_connected = |it: &State| it.is_api_reachable() && it.end_of(REQUESTS).is_none();
+        let Some(mut state) = self.state_if_alive().filter(|it| is_connected(it)) else {
             return Outcome::Unclear(Failure::Unreachable.into());
         };
         let outcome = state.world.submit(&self.fleet, request);
@@ -293,6 +306,7 @@ impl Watch {
         let (connection, id) = (&self.0, self.1);
         let changes = connection.state().watches.clone();
         loop {
+            connection.wait_for_link(RESPONSES).await;
             let changed = changes.notified();
             let event = connection
                 .state_if_alive()
@@ -317,8 +331,22 @@ struct ControllerObserver(Connection, u32);
 
 impl Observer for ControllerObserver {
     fn observe(&self, step: Step<'_>) {
-        if let Some(mut state) = self.0.state_if_alive() {
-            state.of(&self.0.fleet).check_step(self.1, step);
+        let Some(mut state) = self.0.state_if_alive() else {
+            return;
+        };
+        state.of(&self.0.fleet).check_step(self.1, step);
+        match step {
+            Step::Input(_, _, input @ Input::Report(Report::Engine(_))) => {
+                state.crash_if_due(Moment::Report, || describe_input(input));
+            }
+            Step::Outputs(_, _, outputs) => {
+                for output in outputs {
+                    if let Output::Notice(notice) = output {
+                        state.crash_if_due(Moment::Notice, || format!("the notice \"{notice}\""));
+                    }
+                }
+            }
+            _ => {}
         }
     }
 

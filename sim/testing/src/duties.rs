@@ -15,8 +15,10 @@ pub(crate) struct Duties {
     busy_limit: Span,
     registration_limit: Span,
     busy: BTreeSet<ExecutorId>,
-    /// The executors whose workers are running.
+    /// The executors whose workers are running, and are neither frozen nor cut off.
     workers: BTreeSet<ExecutorId>,
+    /// The executors that the engine has asked to kill.
+    killed: BTreeSet<ExecutorId>,
     /// The newest controller with which the engine has registered each executor. Controllers
     /// overlap during a handover, and a newer one has a higher number.
     registered: BTreeMap<ExecutorId, u32>,
@@ -45,6 +47,7 @@ impl Duties {
             registration_limit: simulation.registration_limit,
             busy: BTreeSet::new(),
             workers: BTreeSet::new(),
+            killed: BTreeSet::new(),
             registered: BTreeMap::new(),
             open: BTreeMap::new(),
         }
@@ -66,13 +69,26 @@ impl Duties {
         }
     }
 
-    pub fn on_worker_started(&mut self, executor: ExecutorId) {
-        self.workers.insert(executor);
+    /// Records whether the engine can talk to a worker. Its duty starts over when it can again.
+    pub fn set_able(&mut self, now: Time, executor: ExecutorId, is_able: bool) {
+        if !is_able {
+            self.workers.remove(&executor);
+        } else if self.workers.insert(executor) {
+            let drain_limit = self.drain_limit(&executor);
+            if let Some(open) = self.open.get_mut(&executor) {
+                let limit = match open.duty {
+                    Duty::Register => self.registration_limit,
+                    Duty::ConfirmDrain => drain_limit,
+                };
+                open.deadline = open.deadline.max(now.after(limit));
+            }
+        }
     }
 
     /// Ends the engine's duties toward an executor.
     pub fn forget(&mut self, executor: ExecutorId) {
         self.workers.remove(&executor);
+        self.killed.remove(&executor);
         self.busy.remove(&executor);
         self.open.remove(&executor);
     }
@@ -127,7 +143,7 @@ impl Duties {
                     Duty::ConfirmDrain => true,
                 };
                 self.open.retain(|id, open| is_kept(id, open.duty));
-                change.kill.keys().for_each(|id| self.forget(*id));
+                self.killed.extend(change.kill.keys());
             }
             _ => {}
         }
@@ -161,11 +177,17 @@ impl Duties {
         }
     }
 
+    /// Returns the first time after `now` at which a duty may become overdue.
+    pub fn next_due(&self, now: Time) -> Option<Time> {
+        let times = self.open.values().map(|open| open.deadline.after(Span(1)));
+        times.filter(|at| *at > now).min()
+    }
+
     /// Returns the key and the description of a duty whose deadline has passed.
     pub fn overdue(&self, now: Time) -> Option<(&'static str, String)> {
         let mut open = self.open.iter();
-        let (executor, open) =
-            open.find(|(id, open)| open.deadline < now && self.workers.contains(id))?;
+        let is_expected = |id| self.workers.contains(id) && !self.killed.contains(id);
+        let (executor, open) = open.find(|(id, open)| open.deadline < now && is_expected(id))?;
         Some(match open.duty {
             Duty::Register => (
                 "registration",

@@ -2,7 +2,7 @@
 //! driver's result.
 
 use crate::shared;
-use std::{any::Any, cell::RefCell, collections::BTreeSet, fmt::Debug, sync::Arc};
+use std::{any::Any, cell::RefCell, collections::BTreeSet, fmt::Debug};
 
 /// Longer descriptions of a result are cut off.
 const MAX_RESULT_CHARS: usize = 2000;
@@ -33,8 +33,7 @@ impl Observed {
 }
 
 /// A driver's result of any type.
-#[derive(Clone)]
-pub(crate) struct DriverResult(Arc<dyn Comparable>);
+pub(crate) struct DriverResult(Box<dyn Comparable>);
 
 trait Comparable: Any + Debug + Send + Sync {
     fn equals(&self, other: &dyn Any) -> bool;
@@ -48,7 +47,7 @@ impl<T: Any + Debug + PartialEq + Send + Sync> Comparable for T {
 
 impl DriverResult {
     pub fn new(value: impl Any + Debug + PartialEq + Send + Sync) -> Self {
-        Self(Arc::new(value))
+        Self(Box::new(value))
     }
 
     /// Describes how this result differs from that of the run without faults, if it does.

@@ -2,11 +2,11 @@
 
 use crate::{
     replay::{Token, test_file_name},
-    run::Plan,
-    state::{Log, lock},
+    search::Found,
     trace::seconds,
 };
-use evenkeel::{Span, Time};
+use evenkeel::Time;
+use serde::{Deserialize, Serialize};
 use std::{
     env,
     error::Error,
@@ -18,19 +18,23 @@ use std::{
 const LAST_EVENTS: usize = 6;
 
 const REMEDIES: &str = "\
+The code probably uses threads, `spawn_blocking` or real I/O. Replace them in the test.";
+
+const UNSEEDED_REMEDIES: &str = "\
 The usual causes and their remedies:
   - `tokio::select!` picks a random branch. Add `biased;`, or build with
     RUSTFLAGS=\"--cfg tokio_unstable\", which also fixes the order in which `watch` receivers wake.
   - `HashMap` and `HashSet` iterate in a random order. Use `BTreeMap`, or a fixed hasher.
+  - A process that is killed drops its spawned tasks in a random order. Use `spawn_local`.
   - The code reads the real time. Use `tokio::time::Instant`.
   - The code draws random numbers or ids. Derive them from `evenkeel_testing::seed`.
   - The code uses threads, `spawn_blocking` or real I/O. Replace them in the test.
-  - Runs share a `static` or a captured variable. Use `evenkeel_testing::shared`.
-To test without exact replays, call `Simulation::allow_nondeterminism`.";
+  - Runs share a `static` or a captured variable. Use `evenkeel_testing::shared`.";
 
 /// The reason why a run has ended.
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Problem {
-    pub at: Time,
+    pub at: Option<Time>,
     /// Identifies the problem while faults are removed.
     pub key: String,
     pub message: String,
@@ -38,8 +42,10 @@ pub(crate) struct Problem {
 
 /// A seed that fails or does not repeat, or a situation that no seed has reached. `Display` and
 /// `Debug` give the full report, whose wording may change.
+#[derive(Serialize, Deserialize)]
 pub struct Failure(Box<Report>);
 
+#[derive(Serialize, Deserialize)]
 struct Report {
     token: Token,
     command: String,
@@ -49,7 +55,9 @@ struct Report {
     faults: Vec<String>,
     last_events: Vec<String>,
     difference: Option<[String; 2]>,
-    flight_records: io::Result<Vec<PathBuf>>,
+    /// Why the runs had no seeded processes, if they had none.
+    why_unseeded: Option<String>,
+    flight_records: Result<Vec<PathBuf>, String>,
     /// Whether the problem concerns all seeds together, so that there is no run to show.
     is_of_all_seeds: bool,
 }
@@ -87,28 +95,23 @@ impl Failure {
         self.0.flight_records.as_deref().unwrap_or_default()
     }
 
-    pub(crate) fn new(
-        plan: &Plan,
-        drawn: usize,
-        log: Log,
-        difference: Option<[String; 2]>,
-    ) -> Self {
-        let token = Token {
-            seed: plan.seed,
-            period: plan.period,
-            faults: plan.faults.iter().map(|(index, _)| *index).collect(),
-        };
-        let events = Vec::from_iter(log.entries.iter().filter(|entry| !entry.is_input()));
-        let last_events = &events[events.len().saturating_sub(LAST_EVENTS)..];
+    pub(crate) fn new(found: Found, drawn: usize, why_unseeded: Option<String>) -> Self {
+        let (token, record) = (found.token, found.record);
+        let events = record.events.into_iter().filter(|line| !line.is_input);
+        let end = record.problem.as_ref().and_then(|problem| problem.at);
+        let events = events.filter(|line| end.is_none_or(|end| line.at <= end));
+        let mut events = Vec::from_iter(events.map(|line| line.text));
+        let flight_records = write_flight_records(&record.flights, token.seed);
         Self(Box::new(Report {
             command: token.command(),
-            flight_records: write_flight_records(&log, plan.seed),
+            flight_records: flight_records.map_err(|error| error.to_string()),
             token,
             drawn,
-            faults: log.faults.iter().map(|(_, it)| it.to_string()).collect(),
-            last_events: last_events.iter().map(ToString::to_string).collect(),
-            problem: log.problem,
-            difference,
+            faults: record.faults.into_iter().map(|(_, line)| line).collect(),
+            last_events: events.split_off(events.len().saturating_sub(LAST_EVENTS)),
+            problem: record.problem,
+            difference: found.difference,
+            why_unseeded,
             is_of_all_seeds: false,
         }))
     }
@@ -118,9 +121,9 @@ impl Failure {
             "none of {seeds} seeds reached {situation:?}\nRun more seeds or other faults, and check \
              that your code calls `reached` with this text."
         );
-        let mut log = Log::default();
-        log.fail(Time(0), situation, message);
-        let mut failure = Self::new(&Plan::new(0, Span(0), Vec::new()), 0, log, None);
+        let mut failure = Self::new(Found::default(), 0, None);
+        let (at, key) = (None, situation.to_owned());
+        failure.0.problem = Some(Problem { at, key, message });
         failure.0.is_of_all_seeds = true;
         failure
     }
@@ -133,7 +136,11 @@ impl Failure {
 
 impl Report {
     fn write_problem(&self, problem: &Problem, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (seed, at) = (self.token.seed, seconds(problem.at.0));
+        let seed = self.token.seed;
+        let Some(at) = problem.at.map(|at| seconds(at.0)) else {
+            writeln!(f, "seed {seed} fails: {}\n", problem.message)?;
+            return writeln!(f, "Replay it, and print all events:\n  {}", self.command);
+        };
         writeln!(f, "seed {seed} fails at {at}: {}\n", problem.message)?;
         match self.faults.len() {
             0 => writeln!(f, "It fails without any fault.")?,
@@ -176,7 +183,17 @@ impl fmt::Display for Failure {
             "seed {seed} is not deterministic. Two runs first differ here:"
         )?;
         writeln!(f, "  run 1: {}\n  run 2: {}", first.trim(), second.trim())?;
-        writeln!(f, "\n{REMEDIES}")
+        match &report.why_unseeded {
+            Some(reason) => {
+                writeln!(f, "\nThe runs have no seeded processes, because {reason}")?;
+                writeln!(f, "{UNSEEDED_REMEDIES}")?;
+            }
+            None => writeln!(f, "\n{REMEDIES}")?,
+        }
+        writeln!(
+            f,
+            "To test without exact replays, call `Simulation::allow_nondeterminism`."
+        )
     }
 }
 
@@ -188,14 +205,13 @@ impl fmt::Debug for Failure {
 
 impl Error for Failure {}
 
-fn write_flight_records(log: &Log, seed: u64) -> io::Result<Vec<PathBuf>> {
+fn write_flight_records(flights: &[String], seed: u64) -> io::Result<Vec<PathBuf>> {
     let test = test_file_name().unwrap_or_else(|| "main".to_owned());
     let directory = output_directory().join(test);
     let mut paths = Vec::new();
-    for (record, driver) in log.flights.iter().flatten().zip(1..) {
+    for (record, driver) in flights.iter().zip(1..) {
         let path = directory.join(format!("seed-{seed}-driver-{driver}.jsonl"));
-        let written =
-            fs::create_dir_all(&directory).and_then(|()| fs::write(&path, &*lock(record)));
+        let written = fs::create_dir_all(&directory).and_then(|()| fs::write(&path, record));
         written.map_err(|it| io::Error::new(it.kind(), format!("{}: {it}", path.display())))?;
         paths.push(path);
     }

@@ -32,7 +32,8 @@
 //!
 //! # Processes
 //! The driver and each worker have their own single-threaded tokio runtime, so a crash also ends the
-//! tasks that they have spawned. Their destructors still run, which closes their channels.
+//! tasks that they have spawned. Their destructors still run, which closes their channels. A worker that
+//! hangs, is cut off or has lost its node closes nothing.
 //!
 //! - The runtimes have no I/O. Connect the processes with channels that you keep in [`shared()`], or
 //!   with the simulated TCP of the feature `turmoil`.
@@ -53,14 +54,18 @@ mod inject;
 mod outcome;
 mod panics;
 mod pod;
+mod record;
 mod regressions;
 mod replay;
 mod run;
+mod runner;
 mod search;
 mod shared;
 mod simulation;
 mod state;
+mod summary;
 mod trace;
+mod workers;
 
 pub use cluster::cluster_for;
 pub use expect::reached;
@@ -68,8 +73,8 @@ pub use failure::Failure;
 pub use fault::Fault;
 pub use outcome::Outcome;
 pub use pod::Pod;
-pub use search::Summary;
 pub use shared::{seed, shared};
 pub use simulation::Simulation;
+pub use summary::Summary;
 #[cfg(feature = "turmoil")]
 pub use turmoil;

@@ -1,13 +1,14 @@
 //! The token that names one run, and the command that replays it.
 
 use evenkeel::Span;
+use serde::{Deserialize, Serialize};
 use std::{env, fmt, thread};
 
 /// The environment variable that holds a token.
 pub(crate) const VARIABLE: &str = "EVENKEEL_REPLAY";
 
 /// A seed, its fault period, and the indexes of the faults to keep. Written as `17:180000:2,5`.
-#[derive(Debug)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Token {
     pub seed: u64,
     pub period: Span,

@@ -6,24 +6,28 @@
 //! `hosts/lockstep.rs` keeps their clocks in order.
 
 use crate::{
-    Pod, Simulation,
+    Simulation,
     cluster::{Connection, CurrentConnection},
-    expect::{DriverResult, Observed},
-    fault::Injection,
+    expect::Observed,
     hosts::{DRIVER, Hosts},
     outcome::Exit,
-    panics, shared,
+    panics,
+    record::{Detail, Job, Record},
+    replay::Token,
+    runner, shared,
     state::{DriverCommand, Log, State, lock},
     trace::seconds,
+    workers::Workers,
 };
 use evenkeel::{Span, Time};
 use futures::future::LocalBoxFuture;
 use std::{
     cell::RefCell,
-    collections::BTreeMap,
+    future::poll_fn,
     panic::{AssertUnwindSafe, catch_unwind},
     rc::Rc,
-    sync::{Arc, Mutex, OnceLock},
+    sync::{Arc, Mutex},
+    task::Poll,
     thread,
 };
 
@@ -32,57 +36,33 @@ const STACK_BYTES: usize = 8 << 20;
 /// How long the end of `main` waits for the shutdown of a dropped fleet.
 const DROP_TIMEOUT: Span = Span::seconds(60);
 
-/// Everything that determines a run of a simulation.
-#[derive(Clone)]
-pub(crate) struct Plan {
-    pub seed: u64,
-    /// The time within which random faults start.
-    pub period: Span,
-    /// The faults, each with its index among all faults of the seed.
-    pub faults: Vec<(usize, (Time, Injection))>,
-    /// The driver's result in the seed's run without faults, once it was needed.
-    expected: Arc<OnceLock<Option<DriverResult>>>,
-}
-
-impl Plan {
-    pub fn new(seed: u64, period: Span, faults: Vec<(Time, Injection)>) -> Self {
-        Self {
-            seed,
-            period,
-            faults: faults.into_iter().enumerate().collect(),
-            expected: Arc::default(),
+/// Executes a job. A driver's result is compared with that of a second run, which has no faults.
+pub(crate) fn run(simulation: &Simulation, Job { token, detail }: &Job) -> Record {
+    let log = Log {
+        is_verbose: *detail == Detail::Verbose,
+        flights: (*detail == Detail::Flights).then(Vec::new),
+        ..Log::default()
+    };
+    let mut log = run_once(simulation, token, log);
+    let needs_comparison = log.problem.is_none() && !token.faults.is_empty();
+    if let Some(result) = log.observed.result.take().filter(|_| needs_comparison) {
+        let without_faults = Token {
+            faults: Vec::new(),
+            ..*token
+        };
+        let expected = run_once(simulation, &without_faults, Log::default());
+        if let Some(message) = result.difference(expected.observed.result.as_ref()) {
+            log.fail(Time(log.duration.0), "result", message);
         }
     }
-
-    /// Returns the same plan with other faults.
-    pub fn with_faults(&self, faults: &[(usize, (Time, Injection))]) -> Self {
-        Self {
-            faults: faults.to_vec(),
-            ..self.clone()
-        }
-    }
+    Record::new(log, *detail)
 }
 
-/// Runs a plan. `log` says what to record, and is returned with the run's events and its duration.
-pub(crate) fn run(simulation: &Simulation, plan: &Plan, log: Log) -> (Log, Span) {
-    let (mut log, duration) = run_once(simulation, plan, log);
-    let needs_comparison = log.problem.is_none() && !plan.faults.is_empty();
-    if let Some(result) = log.observed.result.clone().filter(|_| needs_comparison) {
-        let expected = plan.expected.get_or_init(|| {
-            let (log, _) = run_once(simulation, &plan.with_faults(&[]), Log::default());
-            log.observed.result
-        });
-        if let Some(message) = result.difference(expected.as_ref()) {
-            log.fail(Time(duration.0), "result", message);
-        }
-    }
-    (log, duration)
-}
-
-fn run_once(simulation: &Simulation, plan: &Plan, log: Log) -> (Log, Span) {
+fn run_once(simulation: &Simulation, token: &Token, log: Log) -> Log {
     let run = || {
+        runner::seed_this_thread(token.seed);
         panics::capture(log.is_verbose);
-        shared::scope(plan.seed, || Run::new(simulation, plan, log).finish())
+        shared::scope(token.seed, || Run::new(simulation, token, log).finish())
     };
     // A new thread has no state of an earlier run, and is outside the test's own runtime.
     thread::scope(|scope| {
@@ -99,8 +79,7 @@ struct Run<'a> {
     hosts: Box<dyn Hosts>,
     state: Arc<Mutex<State>>,
     drivers: u32,
-    /// The running workers and their hosts, by the UID of their pod.
-    workers: BTreeMap<String, (String, Pod)>,
+    workers: Workers,
     /// The processes that have returned during the last step.
     exits: Rc<RefCell<Vec<(Process, Exit)>>>,
     /// When the driver returned, if it has.
@@ -115,11 +94,13 @@ enum Process {
 }
 
 impl<'a> Run<'a> {
-    fn new(simulation: &'a Simulation, plan: &Plan, log: Log) -> Self {
-        let hosts = simulation.hosts(plan.seed);
-        let mut state = State::new(simulation, plan.seed, hosts.clock(), log);
-        let mut end = Time(plan.period.0);
-        for (index, (at, injection)) in plan.faults.iter().cloned() {
+    fn new(simulation: &'a Simulation, token: &Token, log: Log) -> Self {
+        let hosts = simulation.hosts(token.seed);
+        let mut state = State::new(simulation, token.seed, hosts.clock(), log);
+        let mut end = Time(token.period.0);
+        let faults = simulation.draw(token.seed, token.period).into_iter();
+        let faults = faults.enumerate();
+        for (index, (at, injection)) in faults.filter(|(index, _)| token.faults.contains(index)) {
             end = end.max(at.after(injection.duration()));
             if let Some(name) = injection.scripted_name() {
                 let description = format!("{name} at {}", seconds(at.0));
@@ -134,43 +115,52 @@ impl<'a> Run<'a> {
             hosts,
             state: Arc::new(Mutex::new(state)),
             drivers: 0,
-            workers: BTreeMap::new(),
+            workers: Workers::default(),
             exits: Rc::default(),
             returned_at: None,
             deadline: end.after(simulation.time_limit),
         }
     }
 
-    fn finish(mut self) -> (Log, Span) {
+    fn finish(mut self) -> Log {
         // A custom fault may panic, and so does turmoil after a task's panic.
         if catch_unwind(AssertUnwindSafe(|| while self.step() {})).is_err() {
             self.fail_with_panic(None, panics::take().unwrap_or_default());
         }
         let mut state = lock(&self.state);
         state.driver = None;
+        state.log.problem = state.log.problem.take().or(state.log.omission.take());
         state.log.observed = Observed::take();
-        (std::mem::take(&mut state.log), Span(state.now().0))
+        state.log.duration = Span(state.now().0);
+        std::mem::take(&mut state.log)
     }
 
     /// Advances to the next event, and returns whether the run continues.
     fn step(&mut self) -> bool {
         let mut state = lock(&self.state);
+        self.hosts.schedule_woken(state.now());
         if state.commands.is_empty() && !state.pods_changed {
             let next = self.hosts.next_step().into_iter().chain(state.next_due());
-            state.advance(next.fold(self.deadline, Time::min));
+            let duties = state.checks.values();
+            let duties = duties.filter_map(|checks| checks.duties.next_due(state.now()));
+            let next = next.chain(duties).fold(self.deadline, Time::min);
+            state.advance(next);
+        }
+        if self.returned_at.is_none() {
+            state.each_fleet(|fleet| fleet.check_duties());
         }
         let (now, commands) = (state.now(), std::mem::take(&mut state.commands));
         let pods_changed = std::mem::take(&mut state.pods_changed);
         drop(state);
+        runner::set_clock(now);
         for command in commands {
             match command {
                 DriverCommand::Start => self.start_driver(now),
                 DriverCommand::Kill => self.kill(DRIVER),
-                DriverCommand::Pause(duration) => self.hosts.pause(DRIVER, duration),
             }
         }
         if pods_changed {
-            self.sync_workers();
+            self.sync_workers(now);
         }
         if self.hosts.next_step().is_some_and(|at| at <= now) {
             let host = self.hosts.step();
@@ -199,8 +189,6 @@ impl<'a> Run<'a> {
             }
         } else if now >= self.deadline {
             state.fail_with_timeout(self.simulation.time_limit);
-        } else {
-            state.each_fleet(|fleet| fleet.check_duties());
         }
         state.log.problem.is_none()
     }
@@ -240,65 +228,35 @@ impl<'a> Run<'a> {
         };
         drop(state);
         *lock(&shared::shared::<CurrentConnection>().0) = Some(connection.clone());
-        let main = self.simulation.driver_main(Arc::new(connection));
-        self.start(DRIVER, now, Process::Driver(driver), main);
+        let mut main = self.simulation.driver_main(Arc::new(connection));
+        let state = self.state.clone();
+        let until_crash = poll_fn(move |cx| {
+            let may_run = |state: &State| state.driver == Some(driver) || state.finishes_instant;
+            let may_run = may_run(&lock(&state));
+            match may_run {
+                true => main.as_mut().poll(cx),
+                false => Poll::Pending,
+            }
+        });
+        self.start(DRIVER, now, Process::Driver(driver), Box::pin(until_crash));
     }
 
-    /// Starts, signals and kills workers, so that they match their containers.
-    fn sync_workers(&mut self) {
-        let shared_state = self.state.clone();
-        let mut state = lock(&shared_state);
-        let mut running = BTreeMap::new();
-        for pod in Vec::from_iter(state.world.pods().cloned()) {
-            if state.world.is_main_running(&pod) {
-                running.insert(pod.metadata.uid.clone(), pod);
-            } else if pod.metadata.deletion_timestamp.is_some() {
-                state.world.finish_termination(&pod.metadata.name);
-            }
+    fn sync_workers(&mut self, now: Time) {
+        // Destructors may use the cluster, so the lock must not be held below.
+        let changes = self.workers.sync(&mut lock(&self.state));
+        for (uid, host, pod) in changes.started {
+            let main = self.simulation.worker_main(pod);
+            self.start(&host, now, Process::Worker(uid), main);
         }
-        state.publish_changes();
-        let mut killed = Vec::new();
-        self.workers.retain(|uid, (host, worker)| {
-            if !running.contains_key(uid) {
-                state.record_worker(worker, "is killed");
-                state
-                    .of(&worker.fleet().into())
-                    .checks
-                    .duties
-                    .forget(worker.id());
-                killed.push(host.clone());
-            }
-            running.contains_key(uid)
-        });
-        let now = state.now();
-        for (uid, pod) in running {
-            if !self.workers.contains_key(&uid)
-                && let Some(worker) = state.manifests.get(&uid).and_then(|it| Pod::new(&pod, it))
-            {
-                state.record_worker(&worker, "starts");
-                state
-                    .of(&worker.fleet().into())
-                    .checks
-                    .duties
-                    .on_worker_started(worker.id());
-                let host = pod.status.pod_ip.clone().unwrap_or_default();
-                let main = self.simulation.worker_main(worker.clone());
-                self.start(&host, now, Process::Worker(uid.clone()), main);
-                self.workers.insert(uid.clone(), (host, worker));
-            }
-            if let Some((_, worker)) = self.workers.get(&uid)
-                && pod.metadata.deletion_timestamp.is_some()
-                && !worker.is_terminating()
-            {
-                state.record_worker(worker, "receives SIGTERM");
-                worker.send_sigterm();
-            }
+        self.hosts.set_faults(now, changes.faults);
+        for host in changes.powered_off {
+            self.hosts.power_off(&host);
         }
-        // Destructors may use the cluster.
-        drop(state);
-        for host in killed {
-            self.kill(&host);
+        for host in changes.killed {
+            self.hosts.kill(&host);
         }
+        // These programs would not have run their destructors, so their panics don't count.
+        panics::take();
     }
 
     fn on_exit(&mut self, process: Process, exit: Exit) {
@@ -318,26 +276,17 @@ impl<'a> Run<'a> {
                 }
             }
             Process::Worker(uid) => {
-                let Some((host, worker)) = self.workers.remove(&uid) else {
-                    return;
-                };
-                self.kill(&host);
-                let mut state = lock(&self.state);
-                let (id, code) = (worker.id(), exit.code);
-                let error = exit.error.map(|it| format!(": {it}")).unwrap_or_default();
-                state.record_worker(&worker, &format!("exits with code {code}{error}"));
-                state.of(&worker.fleet().into()).checks.duties.forget(id);
-                // With turmoil, the pod may have been removed earlier in the same step.
-                drop(state.world.kill_container(worker.name(), code, None));
-                state.publish_changes();
+                let host = self.workers.on_exit(&mut lock(&self.state), &uid, exit);
+                if let Some(host) = host {
+                    self.kill(&host);
+                }
             }
         }
     }
 
     fn fail_with_panic(&self, host: Option<&str>, panic: panics::Panic) {
-        let worker = self.workers.values().find(|(it, _)| Some(&**it) == host);
-        let process = match worker {
-            Some((_, pod)) => lock(&self.state).name_of(pod),
+        let process = match host.and_then(|host| self.workers.on_host(host)) {
+            Some(pod) => lock(&self.state).name_of(pod),
             None if host == Some(DRIVER) => "the driver".to_owned(),
             None => "the test".to_owned(),
         };

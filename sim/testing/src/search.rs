@@ -1,200 +1,196 @@
 //! Runs seeds in parallel, checks that they repeat, and shrinks the first failure.
 
 use crate::{
-    Failure, Fault, Simulation, fault,
+    Failure, Simulation, Summary,
+    record::{Detail, Job, Record},
     replay::{self, Token},
-    run::{Plan, run},
-    state::{Log, lock},
-    trace::first_difference,
+    runner::{Runner, Runners},
+    state::lock,
 };
 use evenkeel::Span;
 use evenkeel_sim::search::drop_chunks;
-use std::{collections::BTreeMap, fmt, sync::Mutex, thread};
+use std::{collections::BTreeMap, sync::Mutex, thread};
 
 /// The first seeds run twice, and then one of each `REPEAT_INTERVAL`.
 const REPEAT_FIRST: usize = 8;
 const REPEAT_INTERVAL: usize = 10;
 /// The maximum number of runs that shrinking takes.
 const MAX_SHRINK_RUNS: u32 = 400;
-
-/// The coverage of a successful check.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Summary {
-    seeds: u64,
-    faults: BTreeMap<Fault, u64>,
-    reached: BTreeMap<String, u64>,
-}
-
-impl Summary {
-    /// Returns the number of seeds that ran.
-    #[must_use]
-    pub fn seeds(&self) -> u64 {
-        self.seeds
-    }
-
-    /// Returns how many faults of this kind were injected. A fault does not count if it had no
-    /// victim, such as a crash while no worker was running.
-    #[must_use]
-    pub fn injected(&self, fault: Fault) -> u64 {
-        self.faults.get(&fault).copied().unwrap_or(0)
-    }
-
-    /// Returns the number of seeds that [reached](crate::reached) this situation.
-    #[must_use]
-    pub fn reached(&self, situation: &str) -> u64 {
-        self.reached.get(situation).copied().unwrap_or(0)
-    }
-
-    fn add(&mut self, log: &Log) {
-        self.seeds += 1;
-        for situation in &log.observed.reached {
-            *self.reached.entry(situation.clone()).or_default() += 1;
-        }
-        for fault in log.faults.iter().filter_map(|(fault, _)| *fault) {
-            *self.faults.entry(fault).or_default() += 1;
-        }
-    }
-}
-
-impl fmt::Display for Summary {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} seeds passed", self.seeds)?;
-        let mut faults = self.faults.iter();
-        faults.try_for_each(|(fault, count)| write!(f, ", {count} × {fault:?}"))
-    }
-}
+/// If a failure needs more faults than this, up to `MAX_EXTRA_SEEDS` later seeds may show it with fewer.
+const FEW_FAULTS: usize = 3;
+const MAX_EXTRA_SEEDS: usize = 100;
 
 /// A run that has failed, or that differs from its repetition.
-struct Found {
-    plan: Plan,
-    log: Log,
-    difference: Option<[String; 2]>,
+#[derive(Default)]
+pub(crate) struct Found {
+    pub token: Token,
+    pub record: Record,
+    pub difference: Option<[String; 2]>,
 }
 
 /// Runs the `saved` seeds, which the summary leaves out, and then `seeds`.
+#[track_caller]
 pub(crate) fn search(
     simulation: &Simulation,
     saved: &[Token],
     seeds: impl Iterator<Item = u64> + Send,
 ) -> Result<Summary, Failure> {
-    if let Some(token) = Token::from_env() {
-        return replay(simulation, &token);
+    let replayed = Token::from_env();
+    let is_replay = replayed.is_some();
+    let mut runners = Runners::start(simulation);
+    let result = match replayed {
+        Some(token) => replay(&mut runners.all[0], token),
+        None => run_seeds(simulation, &mut runners.all, saved, seeds),
+    };
+    let summary = result.map_err(|found| explain(simulation, &mut runners, *found))?;
+    let mut expected = simulation.sometimes.iter().filter(|_| !is_replay);
+    match expected.find(|situation| summary.reached(situation) == 0) {
+        Some(situation) => Err(Failure::unreached(situation, summary.seeds())),
+        None => Ok(summary),
     }
-    for token in saved {
-        let checked = check(
-            simulation,
-            plan(simulation, token.seed, token.period),
-            false,
-        );
-        checked.map_err(|found| explain(simulation, *found))?;
+}
+
+fn explain(simulation: &Simulation, runners: &mut Runners<'_>, mut found: Found) -> Failure {
+    if found.record.problem.is_some() {
+        let recorded = run(&mut runners.all[0], &found.token, Detail::Flights);
+        if recorded.fails_like(&found.record) {
+            found.record.flights = recorded.flights;
+        }
     }
-    let period = fault_period(simulation).map_err(|found| explain(simulation, *found))?;
+    let drawn = simulation.token(found.token.seed, found.token.period);
+    Failure::new(found, drawn.faults.len(), runners.why_unseeded())
+}
+
+fn run(runner: &mut Runner<'_>, token: &Token, detail: Detail) -> Record {
+    let token = token.clone();
+    runner.run(&Job { token, detail })
+}
+
+fn run_seeds(
+    simulation: &Simulation,
+    runners: &mut [Runner<'_>],
+    saved: &[Token],
+    seeds: impl Iterator<Item = u64> + Send,
+) -> Result<Summary, Box<Found>> {
+    for saved in saved {
+        let token = simulation.token(saved.seed, saved.period);
+        check(&mut runners[0], token, false).map_err(|it| shrink_faults(&mut runners[0], it))?;
+    }
+    let period = fault_period(simulation, &mut runners[0])?;
     let seeds = Mutex::new(seeds.enumerate());
     let (summary, failures) = (Mutex::default(), Mutex::new(BTreeMap::new()));
-    let next_seed = || lock(&failures).is_empty().then(|| lock(&seeds).next())?;
-    let work = || {
+    let taken = Mutex::new(BTreeMap::new());
+    let next_seed = || {
+        let (position, seed) = lock(&failures).is_empty().then(|| lock(&seeds).next())??;
+        lock(&taken).insert(position, seed);
+        Some((position, seed))
+    };
+    let work = |runner: &mut Runner<'_>| {
         while let Some((position, seed)) = next_seed() {
-            let repeats = position < REPEAT_FIRST || position % REPEAT_INTERVAL == 0;
-            match check(simulation, plan(simulation, seed, period), repeats) {
-                Ok((log, _)) => Summary::add(&mut lock(&summary), &log),
+            let repeats = simulation.requires_determinism
+                && (position < REPEAT_FIRST || position % REPEAT_INTERVAL == 0);
+            match check(runner, simulation.token(seed, period), repeats) {
+                Ok(record) => Summary::add(&mut lock(&summary), &record),
                 Err(found) => drop(lock(&failures).insert(position, found)),
             }
         }
     };
     thread::scope(|scope| {
-        for _ in 0..simulation.threads {
-            scope.spawn(work);
+        for runner in &mut *runners {
+            scope.spawn(|| work(runner));
         }
     });
     // All earlier seeds have finished, so the result does not depend on the threads.
-    if let Some((_, found)) = lock(&failures).pop_first() {
-        return Err(explain(simulation, *found));
+    if let Some((position, found)) = lock(&failures).pop_first() {
+        let mut taken = std::mem::take(&mut *lock(&taken));
+        taken.extend(lock(&seeds).by_ref().take(MAX_EXTRA_SEEDS));
+        let later = taken.range(position + 1..).take(MAX_EXTRA_SEEDS);
+        let later = later.map(|(_, seed)| simulation.token(*seed, period));
+        return Err(simplest(&mut runners[0], found, later));
     }
     let summary = lock(&summary).clone();
-    assert!(summary.seeds > 0, "the range of seeds is empty");
-    let mut expected = simulation.sometimes.iter();
-    match expected.find(|situation| summary.reached(situation) == 0) {
-        Some(situation) => Err(Failure::unreached(situation, summary.seeds)),
-        None => Ok(summary),
-    }
+    assert!(summary.seeds() > 0, "the range of seeds is empty");
+    Ok(summary)
 }
 
 /// Returns the time within which random faults start. By default, this is the duration of a run
 /// without faults, so that they reach every phase of the engine.
-fn fault_period(simulation: &Simulation) -> Result<Span, Box<Found>> {
+fn fault_period(simulation: &Simulation, runner: &mut Runner<'_>) -> Result<Span, Box<Found>> {
     if simulation.random_faults().is_empty() {
         return Ok(Span(0));
     }
     if let Some(period) = simulation.fault_period {
         return Ok(period);
     }
-    let (_, duration) = check(simulation, Plan::new(0, Span(0), Vec::new()), false)?;
+    let duration = check(runner, Token::default(), false)?.duration;
     Ok(Span::seconds(duration.0.div_ceil(1000).max(1)))
 }
 
-fn plan(simulation: &Simulation, seed: u64, period: Span) -> Plan {
-    let kinds = simulation.random_faults();
-    let faults = fault::draw(seed, &kinds, period, &simulation.scripted);
-    Plan::new(seed, period, faults)
-}
-
-/// Runs a plan, and runs it again if it fails or `repeats` is set.
-fn check(simulation: &Simulation, plan: Plan, repeats: bool) -> Result<(Log, Span), Box<Found>> {
-    let (log, duration) = run(simulation, &plan, Log::default());
+/// Executes a run, and repeats it if it fails or `repeats` is set.
+fn check(runner: &mut Runner<'_>, token: Token, repeats: bool) -> Result<Record, Box<Found>> {
+    let detail = if repeats {
+        Detail::Events
+    } else {
+        Detail::Result
+    };
+    let record = run(runner, &token, detail);
     let mut difference = None;
-    if log.problem.is_some() || repeats && simulation.requires_determinism {
-        let (second, _) = run(simulation, &plan, Log::default());
-        difference = compare(&log, &second);
+    if record.problem.is_some() || repeats {
+        difference = record.difference(&run(runner, &token, Detail::Events));
     }
-    if log.problem.is_none() && difference.is_none() {
-        return Ok((log, duration));
+    if record.problem.is_none() && difference.is_none() {
+        return Ok(record);
     }
     Err(Box::new(Found {
-        plan,
-        log,
+        token,
+        record,
         difference,
     }))
 }
 
-fn compare(first: &Log, second: &Log) -> Option<[String; 2]> {
-    first_difference(&first.entries, &second.entries).or_else(|| {
-        let results = [first, second].map(|log| match &log.problem {
-            Some(problem) => problem.message.clone(),
-            None => "the run passes".to_owned(),
-        });
-        (results[0] != results[1]).then_some(results)
-    })
-}
-
-fn recording() -> Log {
-    Log {
-        flights: Some(Vec::new()),
-        ..Log::default()
-    }
-}
-
-fn explain(simulation: &Simulation, mut found: Found) -> Failure {
-    let drawn = found.plan.faults.len();
-    if let Some(key) = found.log.problem.as_ref().map(|it| it.key.clone()) {
-        let fails = |log: &Log| log.problem.as_ref().is_some_and(|it| it.key == key);
-        let whole = found.plan.clone();
-        let mut runs = 0..MAX_SHRINK_RUNS;
-        found.plan.faults = shrink(found.plan.faults, |faults| {
-            runs.next()?;
-            let (log, _) = run(simulation, &whole.with_faults(faults), Log::default());
-            let still_fails = fails(&log);
-            if still_fails {
-                found.log = log;
+/// Shrinks a failure, and looks among the `later` runs for the same one with fewer faults.
+fn simplest(
+    runner: &mut Runner<'_>,
+    found: Box<Found>,
+    mut later: impl Iterator<Item = Token>,
+) -> Box<Found> {
+    let mut best = shrink_faults(runner, found);
+    while best.record.problem.is_some()
+        && best.record.faults.len() > FEW_FAULTS
+        && let Some(token) = later.next()
+    {
+        if let Err(found) = check(runner, token, false)
+            && found.record.fails_like(&best.record)
+        {
+            let found = shrink_faults(runner, found);
+            if found.record.faults.len() < best.record.faults.len() {
+                best = found;
             }
-            Some(still_fails)
-        });
-        let (recorded, _) = run(simulation, &found.plan, recording());
-        found.difference = (found.difference).or_else(|| compare(&found.log, &recorded));
-        if fails(&recorded) {
-            found.log = recorded;
         }
     }
-    Failure::new(&found.plan, drawn, found.log, found.difference)
+    best
+}
+
+fn shrink_faults(runner: &mut Runner<'_>, mut found: Box<Found>) -> Box<Found> {
+    if found.record.problem.is_none() {
+        return found;
+    }
+    let (mut token, mut runs) = (found.token.clone(), 0..MAX_SHRINK_RUNS);
+    found.token.faults = shrink(token.faults.clone(), |faults| {
+        runs.next()?;
+        token.faults = faults.to_vec();
+        let record = run(runner, &token, Detail::Result);
+        let still_fails = record.fails_like(&found.record);
+        if still_fails {
+            found.record = record;
+        }
+        Some(still_fails)
+    });
+    if found.difference.is_none() {
+        let repeated = run(runner, &found.token, Detail::Events);
+        found.difference = found.record.difference(&repeated);
+    }
+    found
 }
 
 /// Returns the fewest faults that it finds for which `still_fails` holds.
@@ -219,20 +215,18 @@ fn shrink<T: Clone>(
     faults
 }
 
-fn replay(simulation: &Simulation, token: &Token) -> Result<Summary, Failure> {
-    let mut plan = plan(simulation, token.seed, token.period);
-    let drawn = plan.faults.len();
-    (plan.faults).retain(|(index, _)| token.faults.contains(index));
+fn replay(runner: &mut Runner<'_>, token: Token) -> Result<Summary, Box<Found>> {
     eprintln!("{} is set, so only {token} runs", replay::VARIABLE);
-    let log = Log {
-        is_verbose: true,
-        ..recording()
-    };
-    let (log, _) = run(simulation, &plan, log);
-    if log.problem.is_some() {
-        return Err(Failure::new(&plan, drawn, log, None));
+    let record = run(runner, &token, Detail::Verbose);
+    if record.problem.is_some() {
+        let difference = None;
+        return Err(Box::new(Found {
+            token,
+            record,
+            difference,
+        }));
     }
     let mut summary = Summary::default();
-    summary.add(&log);
+    summary.add(&record);
     Ok(summary)
 }

@@ -3,12 +3,14 @@
 use crate::{
     Failure, Fault, Outcome, Pod, Summary,
     expect::{DriverResult, Observed},
-    fault::Scripted,
+    fault::{self, Injection, Scripted},
     hosts::{Hosts, lockstep::Lockstep},
     outcome::{Exit, exit_of},
     regressions::Regressions,
     replay::Token,
+    runner,
     search::search,
+    state::startup,
 };
 use evenkeel::{Cluster, Span, Time, core::Name, fake::World};
 use futures::future::LocalBoxFuture;
@@ -132,7 +134,7 @@ impl Simulation {
 
     /// Sets the worker, which runs as the main container of each pod. Its [outcome](Outcome) is the
     /// container's exit code. It is dropped, with all tasks that it has spawned, when its container
-    /// is killed or its node is lost. The default worker only waits for SIGTERM.
+    /// is killed. If its node is lost, it only stops running. The default worker only waits for SIGTERM.
     pub fn worker<F>(mut self, worker: impl Fn(Pod) -> F + Send + Sync + 'static) -> Self
     where
         F: Future<Output: Outcome> + 'static,
@@ -199,7 +201,7 @@ impl Simulation {
     }
 
     /// Sets the time within which random faults start. Defaults to the time that the engine needs
-    /// without faults, which an extra run measures.
+    /// without faults, which an extra run measures, plus the time by which a seed's pods start later.
     pub fn fault_period(mut self, period: Duration) -> Self {
         self.fault_period = Some(period.into());
         self
@@ -252,6 +254,10 @@ impl Simulation {
     /// variable `EVENKEEL_REPLAY` is set, only the run that it names is executed, and its events are
     /// printed.
     ///
+    /// On Linux, each run has a process of its own, so what it writes to a `static` or to a captured
+    /// variable does not reach the test. The test's code before this call runs a second time, in the
+    /// process from which those are forked.
+    ///
     /// A failing seed is saved in the package's directory `evenkeel-regressions`, and from then on
     /// runs before `seeds`.
     ///
@@ -260,6 +266,9 @@ impl Simulation {
     /// same cases as [`try_check`](Self::try_check).
     #[track_caller]
     pub fn check(&self, seeds: impl IntoIterator<Item = u64, IntoIter: Send>) -> Summary {
+        if let Some(result) = runner::begin_check(self) {
+            return result.unwrap_or_else(|failure| panic!("{failure}"));
+        }
         let regressions = Regressions::load();
         let saved = regressions.as_ref().map_or(&[][..], |it| &it.seeds);
         let failure = match self.search(saved, seeds.into_iter()) {
@@ -284,10 +293,16 @@ impl Simulation {
         &self,
         seeds: impl IntoIterator<Item = u64, IntoIter: Send>,
     ) -> Result<Summary, Failure> {
+        if let Some(result) = runner::begin_check(self) {
+            return result;
+        }
         self.search(&[], seeds.into_iter())
     }
 
     /// Accepts seeds that do not repeat. A failure is still reported, but may not shrink or replay.
+    ///
+    /// The runs then execute on threads of the test's own process, with the real `std::time` and real
+    /// random numbers.
     pub fn allow_nondeterminism(mut self) -> Self {
         self.requires_determinism = false;
         self
@@ -326,7 +341,27 @@ impl Simulation {
             self.scripted.iter().all(is_supported) && !has_no_effect,
             "turmoil does not support `Fault::DriverPause`"
         );
-        search(self, saved, seeds)
+        let result = search(self, saved, seeds);
+        runner::end_check(&result);
+        result
+    }
+
+    pub(crate) fn draw(&self, seed: u64, period: Span) -> Vec<(Time, Injection)> {
+        // The default period was measured with seed 0, whose cluster may be faster than this one.
+        let period = match self.fault_period {
+            Some(_) => period,
+            None => Span(period.0 + startup(seed).0.saturating_sub(startup(0).0)),
+        };
+        fault::draw(seed, &self.random_faults(), period, &self.scripted)
+    }
+
+    /// Returns the token of the run with all faults of a seed.
+    pub(crate) fn token(&self, seed: u64, period: Span) -> Token {
+        Token {
+            seed,
+            period,
+            faults: (0..self.draw(seed, period).len()).collect(),
+        }
     }
 
     pub(crate) fn random_faults(&self) -> Vec<Fault> {
@@ -340,11 +375,14 @@ impl Simulation {
     }
 
     fn supports(&self, fault: Fault) -> bool {
+        !self.has_network() || fault != Fault::DriverPause
+    }
+
+    pub(crate) fn has_network(&self) -> bool {
         #[cfg(feature = "turmoil")]
-        let can_pause = self.turmoil.is_none();
+        return self.turmoil.is_some();
         #[cfg(not(feature = "turmoil"))]
-        let can_pause = true;
-        can_pause || fault != Fault::DriverPause
+        false
     }
 
     pub(crate) fn hosts(&self, seed: u64) -> Box<dyn Hosts> {

@@ -6,8 +6,8 @@ use crate::{
     expect::Observed,
     failure::Problem,
     hosts::Clock,
-    inject::ActiveFaults,
-    trace::{Entry, Event},
+    inject::{ActiveFaults, Silences},
+    trace::{Entry, line},
 };
 use evenkeel::{
     Span, Time,
@@ -17,7 +17,7 @@ use evenkeel::{
 };
 use serde_json::Value;
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 use tokio::sync::Notify;
@@ -32,11 +32,18 @@ pub(crate) struct State {
     pub manifests: BTreeMap<String, Value>,
     /// The number of the running driver, counted from 1.
     pub driver: Option<u32>,
+    /// Whether the `main` of a driver that has just crashed runs until it waits for a later time.
+    pub finishes_instant: bool,
     /// The effects of faults on the driver's process that the run has yet to apply.
     pub commands: Vec<DriverCommand>,
     /// Set when a worker may have to start or stop.
     pub pods_changed: bool,
+    /// The UIDs of the pods that were removed while their containers ran.
+    pub orphans: BTreeSet<String>,
     pub faults: ActiveFaults,
+    pub silences: Silences,
+    /// Whether the hosts have a simulated network, in which single links can be cut.
+    pub has_network: bool,
     pub checks: BTreeMap<Name, Checks>,
     /// The checks of a fleet that has not been used yet.
     pub new_checks: Checks,
@@ -53,7 +60,6 @@ pub(crate) struct State {
 pub(crate) enum DriverCommand {
     Start,
     Kill,
-    Pause(Span),
 }
 
 /// The history of a run.
@@ -61,30 +67,35 @@ pub(crate) enum DriverCommand {
 pub(crate) struct Log {
     pub entries: Vec<Entry>,
     /// The faults that had an effect. A custom fault has no kind.
-    pub faults: Vec<(Option<Fault>, Entry)>,
+    pub faults: Vec<(Option<Fault>, String)>,
     /// The first problem, which ends the run.
     pub problem: Option<Problem>,
+    /// The first report that the engine has omitted. The run continues, to see whether the engine hangs.
+    pub omission: Option<Problem>,
     /// What the processes have told the test.
     pub observed: Observed,
     /// The flight record of each controller, if they are recorded.
     pub flights: Option<Vec<Arc<Mutex<Vec<u8>>>>>,
     /// Whether the entries are also printed.
     pub is_verbose: bool,
+    pub duration: Span,
 }
 
 impl Log {
-    pub fn push(&mut self, at: Time, event: Event) {
-        let entry = Entry(at, event);
-        if self.is_verbose && !entry.is_input() {
-            eprintln!("{entry}");
+    pub fn record(&mut self, at: Time, event: &str) {
+        // Printing must not allocate, so that a replay has the same heap as the run.
+        let line = line(at, event);
+        if self.is_verbose {
+            eprintln!("{line}");
         }
-        self.entries.push(entry);
+        self.entries.push(Entry::Text(at, line));
     }
 
     /// Fails the run, unless it has already failed. Problems with the same `key` count as the same.
     pub fn fail(&mut self, at: Time, key: impl Into<String>, message: String) {
-        let key = key.into();
-        self.problem.get_or_insert(Problem { at, key, message });
+        let (at, key) = (Some(at), key.into());
+        let first = self.omission.take().unwrap_or(Problem { at, key, message });
+        self.problem.get_or_insert(first);
     }
 }
 
@@ -102,7 +113,11 @@ impl State {
             driver: None,
             commands: vec![DriverCommand::Start],
             pods_changed: false,
+            finishes_instant: false,
+            orphans: BTreeSet::new(),
             faults: ActiveFaults::default(),
+            silences: Silences::default(),
+            has_network: simulation.has_network(),
             checks: [(simulation.fleet.clone(), Checks::new(simulation))].into(),
             new_checks: Checks::new(simulation),
             watches: Arc::default(),
@@ -153,6 +168,10 @@ impl State {
                 self.of(&fleet).check_pod(&pod, is_gone);
                 if is_gone {
                     self.manifests.remove(&pod.metadata.uid);
+                    let mut containers = pod.status.container_statuses.iter();
+                    if containers.any(|container| container.state.running.is_some()) {
+                        self.orphans.insert(pod.metadata.uid.clone());
+                    }
                 }
             }
         }
@@ -163,7 +182,7 @@ impl State {
     }
 
     pub fn record(&mut self, text: String) {
-        self.log.push(self.now(), Event::Text(text));
+        self.log.record(self.now(), &text);
     }
 
     /// Returns a worker's name in messages.
@@ -201,6 +220,14 @@ fn world_config(seed: u64) -> WorldConfig {
         ..WorldConfig::default()
     };
     config.with_fault_profile(profile)
+}
+
+/// Returns about how long this seed's cluster takes to start a fleet.
+pub(crate) fn startup(seed: u64) -> Span {
+    /// The requests for the Lease, the list and a pod, which follow each other.
+    const REQUESTS: u64 = 4;
+    let profile = world_config(seed).fault_profile;
+    Span(profile.start.0 + REQUESTS * profile.api_latency.0)
 }
 
 /// Locks a mutex even if it is poisoned, because a run is still reported after a panic.

@@ -1,46 +1,53 @@
 //! The events of a run, for comparing two runs and for the report.
 
 use evenkeel::{
-    EngineReport, Notice, Time,
+    EngineReport, Time,
     core::observed::{Input, Report},
 };
-use std::fmt;
+use serde::{Deserialize, Serialize};
 
-/// Longer descriptions of an input are cut off.
-const MAX_INPUT_CHARS: usize = 300;
-
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Event {
-    /// An input of the controller. The outputs follow from the inputs, so they are not recorded.
-    Input(Box<Input>),
-    Notice(Notice),
-    /// A fault, or the start or the end of a process.
-    Text(String),
-}
+/// Longer descriptions of an event are cut off where two runs are compared.
+const MAX_CHARS: usize = 330;
 
 /// An event and its time.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Entry(pub Time, pub Event);
+pub(crate) enum Entry {
+    /// An input of the controller. The outputs follow from the inputs, so they are not recorded.
+    Input(Time, Box<Input>),
+    /// The [`line()`] of a notice, a fault, or the start or the end of a process.
+    Text(Time, String),
+}
 
-impl Entry {
-    pub fn is_input(&self) -> bool {
-        matches!(self.1, Event::Input(_))
+/// An event as text.
+#[derive(PartialEq, Serialize, Deserialize)]
+pub(crate) struct Line {
+    pub at: Time,
+    pub text: String,
+    pub is_input: bool,
+}
+
+impl From<Entry> for Line {
+    fn from(entry: Entry) -> Self {
+        let (at, text, is_input) = match entry {
+            Entry::Input(at, input) => (at, line(at, &describe_input(&input)), true),
+            Entry::Text(at, text) => (at, text, false),
+        };
+        Self { at, text, is_input }
     }
 }
 
-impl fmt::Display for Entry {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:>9}  ", seconds(self.0.0))?;
-        match &self.1 {
-            Event::Input(input) => describe_input(input, f),
-            Event::Notice(notice) => write!(f, "notice: {notice}"),
-            Event::Text(text) => f.write_str(text),
-        }
+impl Line {
+    pub fn with_exact_time(&self) -> String {
+        format!("{:.MAX_CHARS$} (at {} ms)", self.text, self.at.0)
     }
 }
 
-fn describe_input(input: &Input, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    let mut reported = |executor, state| write!(f, "the engine reports {executor} as {state}");
+/// Formats an event for the report.
+pub(crate) fn line(at: Time, event: &str) -> String {
+    format!("{:>9}  {event}", seconds(at.0))
+}
+
+pub(crate) fn describe_input(input: &Input) -> String {
+    let reported = |executor, state| format!("the engine reports {executor} as {state}");
     match input {
         Input::Report(Report::Engine(report)) => match report {
             EngineReport::Registered(executor) => return reported(executor, "registered"),
@@ -49,24 +56,14 @@ fn describe_input(input: &Input, f: &mut fmt::Formatter<'_>) -> fmt::Result {
             EngineReport::Drained(executor) => return reported(executor, "drained"),
             _ => {}
         },
-        Input::Wake => return f.write_str("a timer of the controller expires"),
+        Input::Wake => return "a timer of the controller expires".to_owned(),
         _ => {}
     }
     let json = serde_json::to_string(input).unwrap_or_default();
-    write!(f, "the controller receives {json:.MAX_INPUT_CHARS$}")
+    format!("the controller receives {json}")
 }
 
 /// Formats milliseconds as seconds.
 pub(crate) fn seconds(millis: u64) -> String {
     format!("{}.{} s", millis / 1000, millis % 1000 / 100)
-}
-
-/// Describes the first difference between two runs, if there is one.
-pub(crate) fn first_difference(first: &[Entry], second: &[Entry]) -> Option<[String; 2]> {
-    let mut indexes = 0..first.len().max(second.len());
-    let index = indexes.find(|index| first.get(*index) != second.get(*index))?;
-    Some([first, second].map(|run| match run.get(index) {
-        Some(entry) => format!("{entry} (at {} ms)", entry.0.0),
-        None => "the run has ended".to_owned(),
-    }))
 }

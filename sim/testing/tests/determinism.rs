@@ -1,4 +1,4 @@
-//! Evenkeel adds no randomness, and the randomness of a test is reported.
+//! Without seeded processes, Evenkeel adds no randomness, and the randomness of a test is reported.
 
 #![allow(
     unexpected_cfgs,
@@ -7,9 +7,14 @@
 
 use crate::kit::{secs, template};
 use evenkeel::{Cluster, Config, EngineMode, ExecutorId, Fleet, Handle, Shutdown};
-use evenkeel_testing::Simulation;
-use std::{collections::HashSet, error::Error, sync::Arc};
+use evenkeel_testing::{Failure, Simulation, Summary};
+use std::{collections::HashSet, error::Error, sync::Arc, thread};
 use tokio::{task::JoinSet, time::sleep};
+
+/// Checks on a thread without a name, which a second process could not find again.
+fn check_unseeded(simulation: &Simulation) -> Result<Summary, Failure> {
+    thread::scope(|scope| scope.spawn(|| simulation.try_check(0..4)).join().unwrap())
+}
 
 /// Starts eight executors, and kills them in the order that `order` returns.
 async fn kill_in_order(
@@ -41,7 +46,7 @@ fn waiters_wake_in_the_same_order() {
         waiters.join_all().await
     };
     let simulation = Simulation::new().driver(move |cluster| kill_in_order(cluster, order));
-    simulation.faults([]).check(0..4);
+    check_unseeded(&simulation.faults([])).unwrap();
 }
 
 #[test]
@@ -49,7 +54,7 @@ fn hash_order_is_reported_with_the_first_difference() {
     let order = async |_| Vec::from_iter(HashSet::<u32>::from_iter(1..=8));
     let simulation = Simulation::new().driver(move |cluster| kill_in_order(cluster, order));
     let simulation = simulation.faults([]);
-    let report = simulation.try_check(0..4).unwrap_err().to_string();
+    let report = check_unseeded(&simulation).unwrap_err().to_string();
     for expected in ["is not deterministic", "run 2: ", "\"kill\"", "`BTreeMap`"] {
         assert!(report.contains(expected), "{report}");
     }
@@ -69,6 +74,6 @@ fn select_repeats_only_with_the_seed_of_tokio() {
         order
     };
     let simulation = Simulation::new().driver(move |cluster| kill_in_order(cluster, order));
-    let result = simulation.faults([]).try_check(0..4);
+    let result = check_unseeded(&simulation.faults([]));
     assert_eq!(result.is_ok(), cfg!(tokio_unstable), "{result:?}");
 }

@@ -56,7 +56,9 @@ fn failing_seed_runs_first() {
     let _ = fs::remove_file(&path);
     let (seeds, is_broken) = (Arc::new(Mutex::new(Vec::new())), Arc::new(Mutex::new(true)));
     let (seen, has_bug) = (seeds.clone(), is_broken.clone());
-    let simulation = Simulation::new().faults([]).threads(1).driver(move |_| {
+    // The runs write to captured variables, so they must share this process.
+    let simulation = Simulation::new().allow_nondeterminism();
+    let simulation = simulation.faults([]).threads(1).driver(move |_| {
         seen.lock().unwrap().push(seed());
         std::future::ready(i32::from(seed() == 7 && *has_bug.lock().unwrap()))
     });
@@ -70,7 +72,7 @@ fn failing_seed_runs_first() {
     *is_broken.lock().unwrap() = false;
     seeds.lock().unwrap().clear();
     assert_eq!(simulation.check(0..1).seeds(), 1);
-    assert_eq!(seeds.lock().unwrap()[..2], [7, 0]);
+    assert_eq!(seeds.lock().unwrap()[..], [7, 0]);
     fs::write(&path, "seven").unwrap();
     assert!(fails(0..1));
     fs::remove_file(path).unwrap();

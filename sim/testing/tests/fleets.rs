@@ -63,7 +63,6 @@ fn hundreds_of_workers_run() {
         })
         .faults([])
         .max_latency(secs(1))
-        .allow_nondeterminism()
         .check(0..1);
 }
 
@@ -90,6 +89,5 @@ fn hundreds_of_workers_connect_at_once() {
         })
         .faults([])
         .max_latency(secs(1))
-        .allow_nondeterminism()
         .check(0..1);
 }

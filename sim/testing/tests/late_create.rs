@@ -2,13 +2,11 @@
 
 use crate::kit::{secs, serve, template};
 use evenkeel::port::ListParams;
-use evenkeel_testing::{Fault, Simulation};
-use std::sync::atomic::{AtomicBool, Ordering};
+use evenkeel_testing::{Fault, Simulation, reached};
 use tokio::time::sleep;
 
 #[test]
 fn pod_that_is_created_after_the_shutdown_is_not_a_leak() {
-    static HAS_SEEN_POD: AtomicBool = AtomicBool::new(false);
     Simulation::new()
         .driver(|cluster| async move {
             // A fault waits for its request only until the end of the fault period.
@@ -16,13 +14,13 @@ fn pod_that_is_created_after_the_shutdown_is_not_a_leak() {
             serve(cluster.clone(), template(), 20).await;
             sleep(secs(300)).await;
             let listing = cluster.list(ListParams::default(), secs(30)).await;
-            let has_pod = listing.is_ok_and(|listing| !listing.pods.is_empty());
-            HAS_SEEN_POD.fetch_or(has_pod, Ordering::Relaxed);
+            if listing.is_ok_and(|listing| !listing.pods.is_empty()) {
+                reached("a late pod");
+            }
         })
         .faults([Fault::LostResponse])
         .fault_period(secs(20))
         .max_latency(secs(1))
+        .sometimes("a late pod")
         .check(0..40);
-    let has_seen_pod = HAS_SEEN_POD.load(Ordering::Relaxed);
-    assert!(has_seen_pod, "no seed has delayed a create for long enough");
 }

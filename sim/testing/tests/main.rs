@@ -14,5 +14,7 @@ mod readme;
 mod reports;
 mod runtime;
 mod scripts;
+mod seeded;
+mod silence;
 mod workers;
 mod wrapper;

@@ -42,7 +42,7 @@ async fn call(workers: Workers<Connection>, number: u64) -> Result<u64, BoxError
     let result = workers.run(async |executor| {
         let (reply, response) = oneshot::channel();
         executor.send((number, reply))?;
-        Ok::<_, BoxError>(response.await?)
+        Ok::<_, BoxError>(timeout(Duration::from_secs(60), response).await??)
     });
     Ok(result.await?)
 }
@@ -54,7 +54,8 @@ async fn driver(cluster: Arc<dyn Cluster>) -> Result<(), BoxError> {
         .group("square", 0, PodTemplate::from_image("worker:1")?)
         .group("double", 1, PodTemplate::from_image("worker:1")?)
         .start(cluster)?;
-    let workers = Workers::new(&mut fleet);
+    // A burst of faults can hit five attempts of one task.
+    let workers = Workers::new(&mut fleet).max_attempts(20);
     workers.autoscale("square", Autoscaler::new(SLOTS.into()).at_most(3));
     let registry = workers.clone();
     tokio::spawn(async move {

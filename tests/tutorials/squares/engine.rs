@@ -4,6 +4,7 @@ use evenkeel::{Cluster, Event, ExecutorId, Fleet, PodTemplate, Shutdown, Workers
 use futures::{StreamExt, future::try_join_all};
 use std::{error::Error, io, sync::Arc, time::Duration};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::time::{sleep, timeout};
 
 #[cfg(test)]
 use evenkeel_testing::turmoil::net::{TcpListener, TcpStream};
@@ -11,6 +12,8 @@ use evenkeel_testing::turmoil::net::{TcpListener, TcpStream};
 use tokio::net::{TcpListener, TcpStream};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
+
+const LIMIT: Duration = Duration::from_secs(60);
 
 /// Returns the sum. Executors reach the driver at `host`.
 pub async fn driver(cluster: Arc<dyn Cluster>, pod: PodTemplate, host: &str) -> Result<u64> {
@@ -27,9 +30,9 @@ pub async fn driver(cluster: Arc<dyn Cluster>, pod: PodTemplate, host: &str) -> 
     // 2. Add the connection of each executor.
     tokio::spawn(accept(listener, workers.clone()));
 
-    // 3. Run the tasks.
-    let tasks = (1..=30).map(|n| workers.run(async move |stream| square(stream, n).await));
-    let squares = try_join_all(tasks).await;
+    // 3. Run the tasks. They need a timeout, because an executor that hangs never answers.
+    let run = |n| workers.run(async move |stream| timeout(LIMIT, square(stream, n)).await?);
+    let squares = try_join_all((1..=30).map(run)).await;
 
     // 4. Delete the executors, and wait until they are gone.
     handle.shutdown(Shutdown::Delete)?;
@@ -73,7 +76,7 @@ pub async fn executor(id: &str, driver: &str) -> io::Result<()> {
     // Send the id, padded to 32 bytes.
     driver.write_all(format!("{id:32}").as_bytes()).await?;
     while let Ok(number) = driver.read_u64().await {
-        tokio::time::sleep(Duration::from_millis(500)).await;
+        sleep(Duration::from_millis(500)).await;
         driver.write_u64(number * number).await?;
     }
     Ok(())

@@ -11,12 +11,14 @@ use std::{
 use tokio::{
     sync::{mpsc, oneshot},
     task::JoinSet,
-    time::{Instant, sleep, sleep_until},
+    time::{Instant, sleep, sleep_until, timeout},
 };
 
 /// The first batch is ready at the start, and the second after `SECOND_BATCH_AT`.
 const BATCHES: [u32; 2] = [200, 3];
 const SECOND_BATCH_AT: Duration = Duration::from_secs(180);
+/// A worker that hangs, or whose node has died, does not close its connection.
+const JOB_TIMEOUT: Duration = Duration::from_secs(15);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(dead_code, reason = "only the tests use them")]
@@ -87,7 +89,8 @@ pub async fn driver(
         {
             let (job, (done, finished)) = (queue.remove(0), oneshot::channel());
             drop(worker.send((job, done)));
-            running.spawn(async move { (id, worker, job, finished.await.is_ok()) });
+            let finished = timeout(JOB_TIMEOUT, finished);
+            running.spawn(async move { (id, worker, job, matches!(finished.await, Ok(Ok(())))) });
             busy.insert(id);
             handle.busy(id)?;
         }
@@ -122,7 +125,7 @@ pub async fn driver(
                 if is_finished {
                     services.finished.lock().unwrap().insert(job);
                 } else {
-                    handle.failed(id, "the connection broke")?;
+                    handle.failed(id, "the job failed or timed out")?;
                     queue.extend(Some(job).filter(|_| bug != Some(Bug::DropsInterruptedJob)));
                 }
                 is_finished.then_some((id, worker))

@@ -1,10 +1,13 @@
 //! Runs the simulated processes, each on its own tokio runtime.
 
+pub(crate) mod links;
 pub(crate) mod lockstep;
+mod process;
 #[cfg(feature = "turmoil")]
 pub(crate) mod turmoil;
 
-use evenkeel::{Span, Time};
+use self::links::HostFaults;
+use evenkeel::Time;
 use futures::future::LocalBoxFuture;
 
 /// The driver's host name. A worker's is its pod's IP address.
@@ -21,8 +24,14 @@ pub(crate) trait Hosts {
     /// Drops all tasks of the host's process.
     fn kill(&mut self, host: &str);
 
-    /// Keeps the host's process from running for `duration`, while its clock advances.
-    fn pause(&mut self, host: &str, duration: Span);
+    /// Ends the process of a host that is frozen for good, without telling its peers.
+    fn power_off(&mut self, _host: &str) {}
+
+    /// Replaces the lasting faults. The clock of a frozen host keeps advancing.
+    fn set_faults(&mut self, now: Time, faults: HostFaults);
+
+    /// Plans a step for each idle process whose tasks have been woken.
+    fn schedule_woken(&mut self, _now: Time) {}
 
     /// Returns the time of the next step, or `None` if there is nothing to run.
     fn next_step(&self) -> Option<Time>;

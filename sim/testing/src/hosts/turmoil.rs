@@ -1,8 +1,15 @@
 //! Runs the processes as hosts of turmoil's simulated network.
 
-use super::{Clock, Hosts, Program};
+use super::{Clock, Hosts, Program, links::HostFaults};
 use evenkeel::{Span, Time};
-use std::{cell::Cell, collections::BTreeMap, future::pending, rc::Rc};
+use std::{
+    cell::Cell,
+    collections::{BTreeMap, BTreeSet},
+    future::{pending, poll_fn},
+    net::IpAddr,
+    rc::Rc,
+    task::{Poll, Waker},
+};
 use turmoil::{Builder, Sim};
 
 /// The length of an accept queue, as on Linux. turmoil panics if one overflows.
@@ -13,8 +20,34 @@ pub(crate) type Configure = dyn Fn(&mut Builder) + Send + Sync;
 
 pub(crate) struct Turmoil {
     sim: Sim<'static>,
-    /// The program that each host runs when it starts.
-    programs: BTreeMap<String, Rc<Cell<Option<Program>>>>,
+    hosts: BTreeMap<String, Rc<Host>>,
+    faults: HostFaults,
+    /// The links whose messages wait, in at least one direction.
+    held: BTreeSet<(IpAddr, IpAddr)>,
+    /// The directions of those links that still work, as pairs of a sender and a receiver.
+    open: BTreeSet<(IpAddr, IpAddr)>,
+}
+
+#[derive(Default)]
+struct Host {
+    /// The program that the host runs when it starts.
+    program: Cell<Option<Program>>,
+    /// turmoil cannot stop the tasks that the program has spawned, so only its links stop those.
+    is_frozen: Cell<bool>,
+    waker: Cell<Option<Waker>>,
+}
+
+impl Host {
+    async fn run(self: Rc<Self>, mut program: Program) {
+        poll_fn(|cx| match self.is_frozen.get() {
+            true => {
+                self.waker.set(Some(cx.waker().clone()));
+                Poll::Pending
+            }
+            false => program.as_mut().poll(cx),
+        })
+        .await;
+    }
 }
 
 impl Turmoil {
@@ -26,37 +59,84 @@ impl Turmoil {
         configure(&mut builder);
         Self {
             sim: builder.build(),
-            programs: BTreeMap::new(),
+            hosts: BTreeMap::new(),
+            faults: HostFaults::default(),
+            held: BTreeSet::new(),
+            open: BTreeSet::new(),
         }
+    }
+
+    /// Holds the links that the faults cut. turmoil's own partitions drop segments, and its TCP would
+    /// never send them again.
+    fn update_links(&mut self) {
+        let mut held = BTreeSet::new();
+        self.open.clear();
+        let victims = self.faults.victims();
+        for victim in victims.filter(|it| self.hosts.contains_key(*it)) {
+            for peer in self.hosts.keys().filter(|peer| *peer != victim) {
+                let (a, b) = (self.sim.lookup(&**victim), self.sim.lookup(&**peer));
+                match (
+                    self.faults.blocks(victim, peer),
+                    self.faults.blocks(peer, victim),
+                ) {
+                    (false, false) => continue,
+                    (false, true) => drop(self.open.insert((a, b))),
+                    (true, false) => drop(self.open.insert((b, a))),
+                    (true, true) => {}
+                }
+                held.insert((a.min(b), a.max(b)));
+            }
+        }
+        for &(a, b) in self.held.difference(&held) {
+            self.sim.release(a, b);
+        }
+        for &(a, b) in held.difference(&self.held) {
+            self.sim.hold(a, b);
+        }
+        self.held = held;
     }
 }
 
 impl Hosts for Turmoil {
-    fn start(&mut self, host: &str, _: Time, program: Program) {
-        if let Some(slot) = self.programs.get(host) {
-            slot.set(Some(program));
-            return self.sim.bounce(host);
+    fn start(&mut self, name: &str, _: Time, program: Program) {
+        if let Some(host) = self.hosts.get(name) {
+            host.program.set(Some(program));
+            return self.sim.bounce(name);
         }
-        let slot = Rc::new(Cell::new(Some(program)));
-        self.programs.insert(host.to_owned(), slot.clone());
-        self.sim.host(host, move || {
-            let program = slot.take();
+        let host = Rc::<Host>::default();
+        host.program.set(Some(program));
+        self.hosts.insert(name.to_owned(), host.clone());
+        self.sim.host(name, move || {
+            let running = host.program.take().map(|it| host.clone().run(it));
             async move {
-                if let Some(program) = program {
-                    program.await;
+                if let Some(running) = running {
+                    running.await;
                 }
                 // turmoil does not drop the tasks of a host that has finished.
                 pending().await
             }
         });
+        self.update_links();
     }
 
     fn kill(&mut self, host: &str) {
         self.sim.crash(host);
     }
 
-    fn pause(&mut self, _: &str, _: Span) {
-        unreachable!("a simulation with turmoil has no pauses");
+    fn power_off(&mut self, host: &str) {
+        self.sim.crash(host);
+    }
+
+    fn set_faults(&mut self, _: Time, faults: HostFaults) {
+        if self.faults == faults {
+            return;
+        }
+        for (name, host) in &self.hosts {
+            host.is_frozen.set(faults.frozen.contains(name));
+            host.waker.take().into_iter().for_each(Waker::wake);
+        }
+        self.faults = faults;
+        self.update_links();
     }
 
     fn next_step(&self) -> Option<Time> {
@@ -64,6 +144,16 @@ impl Hosts for Turmoil {
     }
 
     fn step(&mut self) -> Option<&str> {
+        if !self.open.is_empty() {
+            self.sim.links(|links| {
+                for message in links.flatten() {
+                    let (from, to) = message.pair();
+                    if self.open.contains(&(from.ip(), to.ip())) {
+                        message.deliver();
+                    }
+                }
+            });
+        }
         // Only a panic makes a step fail, and the run captures that itself.
         drop(self.sim.step());
         None

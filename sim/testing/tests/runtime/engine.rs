@@ -25,15 +25,15 @@ const FIXED: (&str, u64) = ("fixed", 1);
 const AUTO: &str = "auto";
 const MAX_AUTO: u64 = 3;
 const TICK: Duration = Duration::from_secs(2);
+const MAX_SILENT_TICKS: u32 = 4;
 
 /// Checks the seeds, and returns the summaries of those without and with `Fault::LeaseLoss`.
-pub fn check(seeds: Range<u64>, threads: usize) -> std::result::Result<[Summary; 2], Failure> {
-    let simulation = Simulation::new()
+pub fn check(base: Simulation, seeds: Range<u64>) -> std::result::Result<[Summary; 2], Failure> {
+    let simulation = base
         .driver(driver)
         .worker(worker)
         .fault_period(Duration::from_secs(150))
         .max_latency(Duration::from_millis(512))
-        .threads(threads)
         .with_all_invariants();
     let (with, without): (Vec<_>, Vec<_>) = seeds.partition(|seed| has_lease_loss(*seed));
     let first = simulation.clone().without(Fault::LeaseLoss);
@@ -62,8 +62,8 @@ struct Database {
     steps_done: Cell<usize>,
     /// The targets that a new controller may start with: the last saved one, and all later ones.
     targets: RefCell<Vec<u64>>,
-    /// The running workers, with their groups.
-    workers: RefCell<BTreeMap<ExecutorId, String>>,
+    /// The running workers, each with its group and the ticks since its last heartbeat.
+    workers: RefCell<BTreeMap<ExecutorId, (String, u32)>>,
 }
 
 async fn worker(pod: Pod) {
@@ -74,11 +74,23 @@ async fn worker(pod: Pod) {
         }
     }
     let connection = Connection(pod.id(), shared());
-    (connection.1.workers.borrow_mut()).insert(pod.id(), pod.group().to_owned());
-    pod.terminated().await;
-    // Some workers outlast their grace period.
-    let delays = [0, 1, 5, 60];
-    sleep(Duration::from_secs(delays[pod.id().sequence as usize % 4])).await;
+    let send_heartbeats = async {
+        loop {
+            (connection.1.workers.borrow_mut()).insert(pod.id(), (pod.group().to_owned(), 0));
+            sleep(TICK).await;
+        }
+    };
+    let stop = async {
+        pod.terminated().await;
+        // Some workers outlast their grace period.
+        let delays = [0, 1, 5, 60];
+        sleep(Duration::from_secs(delays[pod.id().sequence as usize % 4])).await;
+    };
+    tokio::select! {
+        biased;
+        () = send_heartbeats => {}
+        () = stop => {}
+    }
 }
 
 async fn driver(cluster: Arc<dyn Cluster>) -> Result {
@@ -177,7 +189,13 @@ impl Engine {
     async fn tick(&mut self) {
         sleep(TICK).await;
         let handle = &self.fleet.handle;
-        let workers = self.database.workers.borrow().clone();
+        let mut workers = BTreeMap::new();
+        for (id, (group, silent_ticks)) in &mut *self.database.workers.borrow_mut() {
+            *silent_ticks += 1;
+            if *silent_ticks <= MAX_SILENT_TICKS {
+                workers.insert(*id, group.clone());
+            }
+        }
         for (&id, group) in &workers {
             if !self.registered.contains_key(&id) {
                 let _ = handle.registered(id);

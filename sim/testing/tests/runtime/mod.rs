@@ -7,16 +7,15 @@
 
 mod engine;
 
-use evenkeel_testing::Fault;
-use std::{env, thread};
+use evenkeel_testing::{Fault, Simulation};
+use std::env;
 
 #[test]
 fn runtime_breaks_no_invariant() {
     let seeds = env::var("RUNTIME_SEEDS").unwrap_or_else(|_| "0..6".to_owned());
     let (start, end) = seeds.split_once("..").expect("a range such as 0..100");
     let seeds = start.parse().unwrap()..end.parse().unwrap();
-    let threads = thread::available_parallelism().map_or(1, usize::from);
-    let [first, summary] = engine::check(seeds, threads).unwrap();
+    let [first, summary] = engine::check(Simulation::new(), seeds).unwrap();
     println!("{first:?}");
     println!("{summary:?}");
     if summary.seeds() >= 100 {

@@ -1,10 +1,16 @@
 //! Applies faults to the cluster and the driver, ends them, and describes what they did.
 
+mod crash;
+mod silence;
+
+pub(crate) use crash::{Crash, Moment};
+pub(crate) use silence::{REQUESTS, RESPONSES, Silence, Silences};
+
 use crate::{
     Fault,
-    fault::Injection,
-    state::{DriverCommand, State},
-    trace::{self, Entry, seconds},
+    fault::{Effect, Injection},
+    state::State,
+    trace::{line, seconds},
 };
 use evenkeel::{
     Span, Time,
@@ -25,15 +31,7 @@ pub(crate) struct ActiveFaults {
     pub scripted: BTreeMap<usize, String>,
     /// Whether a scripted fault waits for its victim, which a random fault may have taken.
     pub is_patient: bool,
-    crash: Option<CrashAtWrite>,
-    spare_nodes: u32,
-}
-
-#[derive(Clone, Copy)]
-struct CrashAtWrite {
-    writes_remaining: u32,
-    is_applied: bool,
-    downtime: Span,
+    crash: Option<Crash>,
 }
 
 /// How a fault changes one request.
@@ -47,9 +45,10 @@ impl Injection {
     /// Returns how long the fault lasts at most.
     pub fn duration(&self) -> Span {
         match self {
-            Self::Generated(_, event) | Self::Scripted(_, event) => match event {
-                Event::NodeLost { back, .. } => *back,
-                _ => event.lasts(),
+            Self::Generated(_, effect) | Self::Scripted(_, effect) => match effect {
+                Effect::Plain(event) => event.lasts(),
+                Effect::Silence { kind, lasts, .. } => kind.duration(*lasts),
+                Effect::Crash(crash) => crash.downtime,
             },
             Self::Custom(..) => Span(0),
         }
@@ -70,11 +69,19 @@ impl State {
     pub fn inject(&mut self, index: usize, injection: Injection) {
         self.pods_changed = true;
         let has_effect = match &injection {
-            Injection::Generated(fault, event) | Injection::Scripted(fault, event) => {
-                if let Event::Call { verb, fate } = *event {
-                    return self.faults.requests.push((index, *fault, verb, fate));
-                }
-                let description = self.apply(event);
+            Injection::Generated(fault, effect) | Injection::Scripted(fault, effect) => {
+                let description = match *effect {
+                    Effect::Plain(Event::Call { verb, fate }) => {
+                        return self.faults.requests.push((index, *fault, verb, fate));
+                    }
+                    Effect::Crash(crash) => return self.faults.crash = Some(crash),
+                    Effect::Plain(ref event) => self.apply(event),
+                    Effect::Silence {
+                        kind,
+                        victim,
+                        lasts,
+                    } => self.silence(kind, victim, lasts),
+                };
                 let recorded = description.map(|it| self.record_fault(Some(*fault), it));
                 recorded.is_some()
             }
@@ -115,10 +122,19 @@ impl State {
         !self.faults.ends.contains_key("outage")
     }
 
+    /// Returns when the lasting fault with this name ends, if it is active.
+    pub fn end_of(&self, name: &str) -> Option<Time> {
+        self.faults.ends.get(name).copied()
+    }
+
+    pub fn is_driver_paused(&self) -> bool {
+        self.end_of("pause").is_some()
+    }
+
     fn record_fault(&mut self, fault: Option<Fault>, description: String) {
         self.record(format!("fault: {description}"));
-        let entry = Entry(self.now(), trace::Event::Text(description));
-        self.log.faults.push((fault, entry));
+        let line = line(self.now(), &description);
+        self.log.faults.push((fault, line));
     }
 
     /// Returns a description of the event's effect, or `None` if it has none yet.
@@ -126,7 +142,6 @@ impl State {
         let duration = seconds(event.lasts().0);
         Some(match *event {
             Event::Pod { pod, fate } => self.apply_to_pod(pod, fate)?,
-            Event::NodeLost { node, back } => self.lose_node(node, back)?,
             Event::Quota { pods, lasts } => {
                 self.world.set_quota(Some(Quota {
                     name: "pods".to_owned(),
@@ -172,21 +187,11 @@ impl State {
                 self.crash_driver(back)?;
                 format!("the driver crashes, and restarts after {duration}")
             }
-            Event::CrashAtEffect { nth, after, back } => {
-                self.faults.crash = Some(CrashAtWrite {
-                    writes_remaining: nth,
-                    is_applied: after,
-                    downtime: back,
-                });
-                return None;
-            }
             Event::Pause(lasts) => {
                 // A second pause would outlast the end of the faults.
-                let until = self.faults.ends.get("pause");
-                (self.driver.is_some() && until.is_none()).then_some(())?;
+                (self.driver.is_some() && !self.is_driver_paused()).then_some(())?;
                 self.end_after("pause", lasts, |_| {});
                 self.each_fleet(|fleet| fleet.checks.duties.extend(lasts));
-                self.commands.push(DriverCommand::Pause(lasts));
                 format!("the driver is frozen for {duration}")
             }
             Event::LeaseTaken(_) => {
@@ -205,17 +210,22 @@ impl State {
         self.set_timer(at, move |state| {
             if state.faults.ends.get(name) == Some(&at) {
                 state.faults.ends.remove(name);
+                state.pods_changed = true;
                 undo(&mut state.world);
             }
         });
     }
 
+    fn running_pods(&self) -> Vec<Arc<Pod>> {
+        let pods = self.world.pods();
+        Vec::from_iter(pods.filter(|pod| self.world.is_main_running(pod)).cloned())
+    }
+
     /// Returns the running pod at `index`, modulo their number.
     fn running_pod(&self, index: u32) -> Option<Arc<Pod>> {
-        let pods = self.world.pods();
-        let running = Vec::from_iter(pods.filter(|pod| self.world.is_main_running(pod)));
+        let mut running = self.running_pods();
         let index = (index as usize).checked_rem(running.len())?;
-        Some(running[index].clone())
+        Some(running.swap_remove(index))
     }
 
     fn apply_to_pod(&mut self, index: u32, fault: PodFault) -> Option<String> {
@@ -243,23 +253,13 @@ impl State {
                 world.delete_as_other_client(name).map(drop),
                 "is deleted by another client".to_owned(),
             ),
+            PodFault::StrangerForces => (
+                world.delete_by_force(name).map(drop),
+                "is deleted by force".to_owned(),
+            ),
             _ => unreachable!("no kind of fault generates {fault:?}"),
         };
         result.ok().map(|()| format!("pod {name} {what}"))
-    }
-
-    fn lose_node(&mut self, index: u32, replaced_after: Span) -> Option<String> {
-        let node = self.running_pod(index)?.spec.node_name.clone()?;
-        let pods = self.world.pods();
-        let pods = pods.filter(|pod| pod.spec.node_name.as_ref() == Some(&node));
-        let pods = Vec::from_iter(pods.map(|pod| pod.metadata.name.as_str())).join(", ");
-        self.world.lose_node(&node);
-        self.set_timer(self.now().after(replaced_after), |state| {
-            state.faults.spare_nodes += 1;
-            let name = format!("spare-{}", state.faults.spare_nodes);
-            state.world.add_node(&name);
-        });
-        Some(format!("node {node} is lost with {pods}"))
     }
 
     fn take_lease(&mut self) -> Option<()> {
@@ -278,27 +278,12 @@ impl State {
         replaced.ok().map(drop)
     }
 
-    /// Returns `None` if no driver is running.
-    fn crash_driver(&mut self, downtime: Span) -> Option<()> {
-        self.driver.take()?;
-        self.faults.ends.remove("pause");
-        self.each_fleet(|fleet| fleet.check_driver_ended());
-        self.commands.push(DriverCommand::Kill);
-        self.set_timer(self.now().after(downtime), |state| {
-            state.commands.push(DriverCommand::Start);
-        });
-        Some(())
-    }
-
     /// Applies the faults that wait for a request with this verb. `describe` names the request.
     pub fn intercept(&mut self, verb: Verb, describe: impl Fn() -> String) -> RequestEffect {
         let is_write = !matches!(verb, Verb::List | Verb::Watch | Verb::Lease);
-        if let Some(crash) = self.faults.crash.as_mut().filter(|_| is_write) {
-            if crash.writes_remaining == 0 {
-                let crash = *crash;
-                return self.crash_at_write(crash, &describe());
-            }
-            crash.writes_remaining -= 1;
+        if is_write && let Some(crash) = self.crash_if_due(Moment::Write, &describe) {
+            let (delay, error) = (Span(0), (!crash.is_after).then_some(fake::Fault::NotSent));
+            return RequestEffect { delay, error };
         }
         let mut waiting = self.faults.requests.iter();
         let Some(index) = waiting.position(|(_, _, waits_for, _)| *waits_for == verb) else {
@@ -309,20 +294,6 @@ impl State {
         let (effect, what) = effect_of(request_fault);
         self.record_fault(Some(fault), format!("{} {what}", describe()));
         effect
-    }
-
-    fn crash_at_write(&mut self, crash: CrashAtWrite, request: &str) -> RequestEffect {
-        self.faults.crash = None;
-        self.crash_driver(crash.downtime);
-        let when = if crash.is_applied { "after" } else { "before" };
-        let downtime = seconds(crash.downtime.0);
-        let description =
-            format!("the driver crashes just {when} {request}, and restarts after {downtime}");
-        self.record_fault(Some(Fault::DriverCrash), description);
-        RequestEffect {
-            delay: Span(0),
-            error: (!crash.is_applied).then_some(fake::Fault::NotSent),
-        }
     }
 }
 
