@@ -21,7 +21,7 @@ const REMEDIES: &str = "\
 The code probably uses threads, `spawn_blocking` or real I/O. Replace them in the test.";
 
 const UNSEEDED_REMEDIES: &str = "\
-The usual causes and their remedies:
+these are the usual causes and their remedies:
   - `tokio::select!` picks a random branch. Add `biased;`, or build with
     RUSTFLAGS=\"--cfg tokio_unstable\", which also fixes the order in which `watch` receivers wake.
   - `HashMap` and `HashSet` iterate in a random order. Use `BTreeMap`, or a fixed hasher.
@@ -186,7 +186,7 @@ impl fmt::Display for Failure {
         match &report.why_unseeded {
             Some(reason) => {
                 writeln!(f, "\nThe runs have no seeded processes, because {reason}")?;
-                writeln!(f, "{UNSEEDED_REMEDIES}")?;
+                writeln!(f, "Without them, {UNSEEDED_REMEDIES}")?;
             }
             None => writeln!(f, "\n{REMEDIES}")?,
         }

@@ -15,6 +15,8 @@ use std::collections::BTreeSet;
 pub(crate) struct Job {
     pub token: Token,
     pub detail: Detail,
+    /// Whether the seed has run before, so that its output would only confuse.
+    pub is_repetition: bool,
 }
 
 /// What a run reveals beyond its result.

@@ -40,7 +40,12 @@ impl Token {
         let package = env::var("CARGO_PKG_NAME").map(|name| format!(" -p {name}"));
         match (package, test_name()) {
             (Ok(package), Some(test)) => {
-                format!("{VARIABLE}={self} cargo test{package} -- --exact {test}")
+                let flags = ["--ignored", "--include-ignored"];
+                let flag = flags
+                    .iter()
+                    .find(|it| env::args_os().any(|arg| arg == **it));
+                let flag = flag.map(|it| format!(" {it}")).unwrap_or_default();
+                format!("{VARIABLE}={self} cargo test{package} --{flag} --exact {test}")
             }
             _ => format!("{VARIABLE}={self}, with the same command"),
         }

@@ -37,7 +37,7 @@ const STACK_BYTES: usize = 8 << 20;
 const DROP_TIMEOUT: Span = Span::seconds(60);
 
 /// Executes a job. A driver's result is compared with that of a second run, which has no faults.
-pub(crate) fn run(simulation: &Simulation, Job { token, detail }: &Job) -> Record {
+pub(crate) fn run(simulation: &Simulation, Job { token, detail, .. }: &Job) -> Record {
     let log = Log {
         is_verbose: *detail == Detail::Verbose,
         flights: (*detail == Detail::Flights).then(Vec::new),

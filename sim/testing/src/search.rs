@@ -52,7 +52,7 @@ pub(crate) fn search(
 
 fn explain(simulation: &Simulation, runners: &mut Runners<'_>, mut found: Found) -> Failure {
     if found.record.problem.is_some() {
-        let recorded = run(&mut runners.all[0], &found.token, Detail::Flights);
+        let recorded = rerun(&mut runners.all[0], &found.token, Detail::Flights);
         if recorded.fails_like(&found.record) {
             found.record.flights = recorded.flights;
         }
@@ -62,8 +62,19 @@ fn explain(simulation: &Simulation, runners: &mut Runners<'_>, mut found: Found)
 }
 
 fn run(runner: &mut Runner<'_>, token: &Token, detail: Detail) -> Record {
-    let token = token.clone();
-    runner.run(&Job { token, detail })
+    runner.run(&Job {
+        token: token.clone(),
+        detail,
+        is_repetition: false,
+    })
+}
+
+fn rerun(runner: &mut Runner<'_>, token: &Token, detail: Detail) -> Record {
+    runner.run(&Job {
+        token: token.clone(),
+        detail,
+        is_repetition: true,
+    })
 }
 
 fn run_seeds(
@@ -136,7 +147,7 @@ fn check(runner: &mut Runner<'_>, token: Token, repeats: bool) -> Result<Record,
     let record = run(runner, &token, detail);
     let mut difference = None;
     if record.problem.is_some() || repeats {
-        difference = record.difference(&run(runner, &token, Detail::Events));
+        difference = record.difference(&rerun(runner, &token, Detail::Events));
     }
     if record.problem.is_none() && difference.is_none() {
         return Ok(record);
@@ -179,7 +190,7 @@ fn shrink_faults(runner: &mut Runner<'_>, mut found: Box<Found>) -> Box<Found> {
     found.token.faults = shrink(token.faults.clone(), |faults| {
         runs.next()?;
         token.faults = faults.to_vec();
-        let record = run(runner, &token, Detail::Result);
+        let record = rerun(runner, &token, Detail::Result);
         let still_fails = record.fails_like(&found.record);
         if still_fails {
             found.record = record;
@@ -187,7 +198,7 @@ fn shrink_faults(runner: &mut Runner<'_>, mut found: Box<Found>) -> Box<Found> {
         Some(still_fails)
     });
     if found.difference.is_none() {
-        let repeated = run(runner, &found.token, Detail::Events);
+        let repeated = rerun(runner, &found.token, Detail::Events);
         found.difference = found.record.difference(&repeated);
     }
     found

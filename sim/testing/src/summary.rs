@@ -45,7 +45,8 @@ impl Summary {
 
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} seeds passed", self.seeds)?;
+        let plural = if self.seeds == 1 { "" } else { "s" };
+        write!(f, "{} seed{plural} passed", self.seeds)?;
         let mut faults = self.faults.iter();
         faults.try_for_each(|(fault, count)| write!(f, ", {count} × {fault:?}"))
     }

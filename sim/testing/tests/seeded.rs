@@ -53,6 +53,7 @@ async fn random_values() -> Vec<String> {
 fn revealing() -> Simulation {
     let driver = |_| async {
         let values = random_values().await;
+        println!("the values are drawn");
         let by_address = hashbrown::HashSet::<u32>::from_iter(0..20);
         sleep(secs(10)).await;
         // The shrinker would otherwise remove the crash.
@@ -102,6 +103,12 @@ fn another_process_replays_the_same_values() {
         false => failure.message().rsplit_once('\n').unwrap().0,
     };
     assert!(output.contains(expected), "{output}\n{failure}");
+    let printed = String::from_utf8(replay.output().unwrap().stderr).unwrap();
+    assert_eq!(
+        printed.matches("the values are drawn").count(),
+        2,
+        "{printed}"
+    );
 }
 
 fn assert_clocks_are_virtual(simulation: Simulation) {
@@ -153,6 +160,26 @@ fn process_of_the_test_keeps_real_randomness() {
     });
     // The second process fails the first assertion, so the runs execute in this one.
     simulation.faults([]).check(0..2);
+}
+
+#[test]
+fn second_process_runs_the_destructors_of_the_test() {
+    struct Fixture(std::path::PathBuf);
+    impl Drop for Fixture {
+        fn drop(&mut self) {
+            std::fs::remove_file(&self.0).unwrap();
+        }
+    }
+    let fixture = Fixture(env::temp_dir().join(format!("evenkeel-{}", rand::random::<u64>())));
+    std::fs::write(&fixture.0, "").unwrap();
+    let path = fixture.0.display().to_string();
+    let driver = move |_| std::future::ready(Err::<(), _>(path.clone()));
+    let failure = Simulation::new()
+        .driver(driver)
+        .try_check(0..1)
+        .unwrap_err();
+    let other = std::path::Path::new(failure.message().rsplit(": ").next().unwrap());
+    assert!(other.parent() == fixture.0.parent() && other != fixture.0 && !other.exists());
 }
 
 #[test]

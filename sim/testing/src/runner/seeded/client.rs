@@ -50,9 +50,9 @@ impl Server {
                 Some(line) if line.ends_with(READY) => break,
                 Some(line) => earlier_output += &line,
                 None => {
-                    drop(server.process.kill());
                     return Err(format!(
-                        "the test did not reach this check when it was started again:\n{}",
+                        "the test's code before this check failed when it ran a second time. Let it \
+                         use a new temporary directory or port each time.\n{}\n",
                         earlier_output.trim()
                     ));
                 }

@@ -62,10 +62,12 @@ pub fn begin_check(simulation: &Simulation) -> Option<Result<Summary, Failure>> 
             let result = result.as_ref().expect("this check panicked in the test");
             Some(serde_json::from_str(result).expect("the same binary wrote it"))
         }
-        None if Location::caller().to_string() == setup.location => {
+        None if index == setup.earlier.len()
+            && Location::caller().to_string() == setup.location =>
+        {
             server::serve(simulation, &setup.sockets)
         }
-        None => server::exit(1),
+        None => server::end_test(),
     }
 }
 

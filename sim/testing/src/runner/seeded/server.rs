@@ -1,14 +1,19 @@
 //! The server's side: forks a process for each job.
 
 use super::{READY, die_with_parent, overrides};
-use crate::{Simulation, record::Record, run::run};
+use crate::{
+    Simulation,
+    record::{Job, Record},
+    run::run,
+};
 use std::{
+    fs::File,
     io::{self, BufRead as _, BufReader, Write as _},
     os::{
-        fd::{FromRawFd as _, RawFd},
+        fd::{AsRawFd as _, FromRawFd as _, RawFd},
         unix::net::UnixStream,
     },
-    panic::{AssertUnwindSafe, catch_unwind},
+    panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
 };
 
 /// The exit codes of a job's process, which differ from those that an engine would choose.
@@ -19,7 +24,7 @@ const DISCONNECTED: i32 = 114;
 pub fn serve(simulation: &Simulation, sockets: &[RawFd]) -> ! {
     if !overrides::install() {
         eprintln!("the library with the seeded functions was not loaded");
-        exit(1);
+        end_test();
     }
     // SAFETY: The test has passed these descriptors to this process, where nothing else owns them.
     let socket = |descriptor: &RawFd| unsafe { UnixStream::from_raw_fd(*descriptor) };
@@ -29,7 +34,8 @@ pub fn serve(simulation: &Simulation, sockets: &[RawFd]) -> ! {
     // The harness's main thread could still change this process. The copy has no other thread.
     if let Some(copy) = fork() {
         sockets.clear();
-        exit(wait(copy));
+        wait(copy);
+        end_test();
     }
     let mut others = Vec::with_capacity(sockets.len());
     while sockets.len() > 1 {
@@ -64,14 +70,33 @@ pub fn serve(simulation: &Simulation, sockets: &[RawFd]) -> ! {
 /// Executes one job, and returns the process's exit code.
 fn answer(simulation: &Simulation, mut socket: &UnixStream) -> i32 {
     let request = BufReader::new(socket).lines().next().and_then(Result::ok);
-    let Some(job) = request.and_then(|line| serde_json::from_str(&line).ok()) else {
+    let Some::<Job>(job) = request.and_then(|line| serde_json::from_str(&line).ok()) else {
         return DISCONNECTED;
     };
+    if job.is_repetition {
+        discard_output();
+    }
     let response: Result<Record, i32> = Ok(run(simulation, &job));
     let response = serde_json::to_string(&response).expect("a record is valid JSON") + "\n";
     drop(io::stdout().flush());
     let sent = socket.write_all(response.as_bytes());
     sent.map_or(DISCONNECTED, |()| ANSWERED)
+}
+
+/// Unwinds the test, whose destructors may have to remove files or to stop processes.
+pub fn end_test() -> ! {
+    discard_output();
+    resume_unwind(Box::new(()))
+}
+
+fn discard_output() {
+    let Ok(null) = File::options().write(true).open("/dev/null") else {
+        return;
+    };
+    for descriptor in [libc::STDOUT_FILENO, libc::STDERR_FILENO] {
+        // SAFETY: The call takes no pointers, and both descriptors stay open.
+        unsafe { libc::dup2(null.as_raw_fd(), descriptor) };
+    }
 }
 
 /// Returns the new process's id, or `None` in the new process.
@@ -101,7 +126,7 @@ fn wait(child: libc::pid_t) -> i32 {
 }
 
 /// Exits without the cleanup that belongs to the test's own process.
-pub fn exit(code: i32) -> ! {
+fn exit(code: i32) -> ! {
     // SAFETY: The call takes no pointers.
     unsafe { libc::_exit(code) }
 }
