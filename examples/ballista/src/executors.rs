@@ -1,13 +1,15 @@
 //! Wraps Ballista's cluster state to report executor events to Evenkeel.
 
+use crate::repair::{TaskIds, has_stale_result};
 use crate::slots::Slots;
 use ballista_core::serde::{protobuf::ExecutorHeartbeat, scheduler::*};
 use ballista_core::{JobId, error::Result};
 use ballista_scheduler::cluster::{memory::InMemoryClusterState, *};
+use ballista_scheduler::state::execution_graph::ExecutionGraphBox;
 use ballista_scheduler::{config::TaskDistributionPolicy, state::task_manager::JobInfoCache};
 use std::collections::{HashMap, HashSet};
-use std::sync::Arc;
-use tokio::sync::Mutex;
+use std::sync::{Arc, Weak};
+use tokio::sync::{Mutex, RwLock};
 
 /// Ballista's in-memory cluster state, extended to report registrations and failures to Evenkeel
 /// and to keep new tasks off executors that are being removed.
@@ -16,6 +18,8 @@ pub(crate) struct Executors {
     pub fleet: evenkeel::Handle,
     /// The slots that `inner` considers occupied.
     pub bound: Mutex<Slots>,
+    /// The task ids of each job, for as long as the scheduler has that job.
+    pub task_ids: Mutex<HashMap<JobId, (Weak<RwLock<ExecutionGraphBox>>, TaskIds)>>,
 }
 
 #[async_trait::async_trait]
@@ -46,16 +50,35 @@ impl ClusterState for Executors {
             alive.remove(&id.to_string());
         }
         let (mut bound, mut running) = (self.bound.lock().await, Slots::default());
-        for job in jobs.values() {
-            let mut job = job.execution_graph.write().await;
-            crate::repair::forget_stale_files(&mut job)?;
+        let mut task_ids = self.task_ids.lock().await;
+        task_ids.retain(|_, (job, _)| job.strong_count() > 0);
+        let mut locked = Vec::new();
+        for (id, cache) in jobs.iter() {
+            let mut job = cache.execution_graph.write().await;
+            let new = || (Arc::downgrade(&cache.execution_graph), TaskIds::default());
+            task_ids
+                .entry(id.clone())
+                .or_insert_with(new)
+                .1
+                .repair(&mut job)?;
             running.add_running_tasks(&job);
+            locked.extend((!has_stale_result(&job)).then_some((id, job)));
         }
         self.inner.unbind_tasks(bound.take_unused(&running)).await?;
+        // Ballista binds the tasks of copies, so that no stage can restart after its repair.
+        let copies =
+            (locked.iter()).map(|(id, job)| ((*id).clone(), JobInfoCache::new(job.cloned())));
+        let copies = Arc::new(HashMap::from_iter(copies));
         let tasks = self
             .inner
-            .bind_schedulable_tasks(policy, jobs, Some(alive))
+            .bind_schedulable_tasks(policy, copies.clone(), Some(alive))
             .await?;
+        for (id, mut job) in locked {
+            std::mem::swap(&mut *job, &mut *copies[id].execution_graph.write().await);
+            task_ids
+                .entry(id.clone())
+                .and_modify(|(_, ids)| ids.record(&job));
+        }
         for (executor, task) in &tasks {
             bound.add(executor, task.vcores_consumed);
         }

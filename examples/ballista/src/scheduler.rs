@@ -1,7 +1,7 @@
 //! Runs a standard Ballista scheduler and a fleet of executors that scales with its tasks.
 
 use crate::executor::{MEMORY, TASKS};
-use crate::{Outcome, address::host, executors::Executors};
+use crate::{Outcome, address::host, executors::Executors, repair::has_stale_result};
 use ballista_core::serde::protobuf::scheduler_grpc_server::SchedulerGrpc;
 use ballista_core::serde::protobuf::{ExecutorStoppedParams, task_status::Status};
 use ballista_core::{config::TaskSchedulingPolicy, extension::*, utils::default_session_builder};
@@ -19,6 +19,7 @@ use evenkeel::{
 };
 use serde_json::json;
 use std::{net::SocketAddr, path::Path, sync::Arc, time::Duration};
+use tokio::signal::unix::{SignalKind, signal};
 
 const FLEET: &str = "ballista";
 const EXECUTORS: &str = "executors";
@@ -79,6 +80,7 @@ pub(crate) async fn run(
         inner: InMemoryClusterState::default(),
         fleet: fleet.clone(),
         bound: Default::default(),
+        task_ids: Default::default(),
     };
     let ballista = BallistaCluster::new(Arc::new(executors), jobs);
     let scheduler: Scheduler = create_scheduler(ballista, config).await?;
@@ -88,9 +90,12 @@ pub(crate) async fn run(
     // A new executor takes about a second to start its first task.
     let mut autoscaler = autoscaler.start_up(Duration::from_secs(1)).idle(IDLE);
     let mut tick = tokio::time::interval(Duration::from_millis(200));
+    // Unlike a new `ctrl_c()` in each iteration, this also sees a signal during another branch.
+    let mut interrupts = signal(SignalKind::interrupt())?;
     loop {
         tokio::select! {
             _ = tick.tick() => {
+                cancel_jobs_with_stale_results(&scheduler).await?;
                 let (load, needed) = current_load(&scheduler).await;
                 // If the fleet has stopped, the next branch handles that.
                 let _ = autoscaler.follow(&fleet, EXECUTORS, load, &needed).await;
@@ -101,9 +106,21 @@ pub(crate) async fn run(
                 None => return Ok(ended.await?),
             },
             served = &mut service => return Ok(served??),
-            _ = tokio::signal::ctrl_c() => fleet.shutdown(Shutdown::Delete)?,
+            _ = interrupts.recv() => fleet.shutdown(Shutdown::Delete)?,
         }
     }
+}
+
+/// Cancels the jobs that `Executors` no longer gives tasks. The client then repeats its query.
+async fn cancel_jobs_with_stale_results(scheduler: &Scheduler) -> Outcome {
+    for (id, job) in scheduler.state.task_manager.get_running_job_cache().iter() {
+        let is_stale = has_stale_result(&*job.execution_graph.read().await);
+        if is_stale {
+            eprintln!("canceling job {id}, because a part of its result is lost");
+            scheduler.cancel_job(id.clone()).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Returns the current task load and the executors that running jobs still need.
