@@ -152,7 +152,7 @@ impl Variant {
     }
 }
 
-/// What a fault of one of the kinds does.
+/// The effect of a fault that a seed has drawn.
 #[derive(Clone)]
 pub(crate) enum Effect {
     Plain(Event),

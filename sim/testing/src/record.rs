@@ -19,7 +19,7 @@ pub(crate) struct Job {
     pub is_repetition: bool,
 }
 
-/// What a run reveals beyond its result.
+/// The output of a run in addition to its result.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Detail {
     /// It returns its events only if it fails.

@@ -1,4 +1,4 @@
-//! What the seeds of a successful check have covered.
+//! Counts the seeds, faults and situations of a successful check.
 
 use crate::{Fault, record::Record};
 use serde::{Deserialize, Serialize};

@@ -30,7 +30,7 @@ struct Worker {
     kill_at: Option<Time>,
 }
 
-/// What the hosts must do, in the order of the fields.
+/// The changes to the hosts, which apply in the order of the fields.
 #[derive(Default)]
 pub(crate) struct Changes {
     /// The new workers, each with the UID of its pod and its host.

@@ -24,7 +24,7 @@ pub(crate) trait Hosts {
     /// Drops all tasks of the host's process.
     fn kill(&mut self, host: &str);
 
-    /// Ends the process of a host that is frozen for good, without telling its peers.
+    /// Ends the process of a host that is frozen permanently. Its peers receive nothing.
     fn power_off(&mut self, _host: &str) {}
 
     /// Replaces the lasting faults. The clock of a frozen host keeps advancing.

@@ -38,7 +38,7 @@ pub(super) enum Stop {
     Asleep(Duration),
 }
 
-/// What the runtime's callbacks and other processes tell a step. Waking it runs the local tasks.
+/// The state that a step shares with the runtime's callbacks. It is also the local tasks' waker.
 #[derive(Default)]
 struct Signals {
     step: Mutex<Step>,

@@ -7,7 +7,7 @@ use crate::{
 };
 use evenkeel::Span;
 
-/// What a driver does at the moment of its crash.
+/// The event at which a driver crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Moment {
     /// The controller sends a write to the API server.

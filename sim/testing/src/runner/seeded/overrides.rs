@@ -87,7 +87,7 @@ pub fn can_peek() -> bool {
 
 /// Makes the current runtime, which is about to park, reveal its next timer to [`end_peek`].
 ///
-/// tokio tells that time only to the kernel, as the timeout of a wait, and only while its clock is not
+/// tokio passes that time only to the kernel, as the timeout of a wait, and only while its clock is not
 /// paused. That wait returns at once, and the clock is paused again before it can move.
 pub fn begin_peek() {
     let now = CLOCK.get().expect("the thread is seeded").monotonic();
