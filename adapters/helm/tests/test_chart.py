@@ -147,7 +147,8 @@ def test_upgrade_and_reinstall_keep_workers_and_their_tokens():
     until("the webhook answers", lambda: "reachable" in sh(f"{CHECK_WEBHOOK} 2>&1 || true"))
     sh("helm uninstall evenkeel --wait --timeout 5m")
     assert sh("kubectl get deployments,roles,serviceaccounts -o name").count("evenkeel") == 0
-    assert not get("validatingwebhookconfigurations")["items"] and not get("pdb")["items"]
+    assert not get("validatingwebhookconfigurations")["items"]
+    assert not get("pdb")["items"]
     assert "finalizers" not in get("fleet kept")["metadata"]
     # Other releases still need the roles of the Fleets' users.
     assert get("clusterrole evenkeel-edit")

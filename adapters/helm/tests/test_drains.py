@@ -157,4 +157,5 @@ def test_drain_of_the_leaders_node_interrupts_no_celery_task(tmp_path):
         queue.assert_each_task_ran_once()
         last = max(it["time"] for it in queue.events("finished") if it["pod"] in evicted)
     print(f"the drain took {ended - began:.0f} s, and ended {ended - last:.1f} s after the last of its tasks")
-    assert began < last and ended - last <= 15
+    assert began < last
+    assert ended - last <= 15
