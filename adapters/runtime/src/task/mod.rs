@@ -82,7 +82,7 @@ pub(super) struct Task {
     pub api_ca: Option<watch::Receiver<String>>,
     pub numbers: Numbers,
     pub owner_state: OwnerState,
-    /// Tells the executors' pods from malformed ones, which must not get an owner.
+    /// Selects the executors' pods. Malformed pods must not get an owner.
     pub executor_pods: Arc<evenkeel_port::PodFilter>,
     pub lifetime: LifetimeState,
     pub replacements: node_avoidance::Replacements,

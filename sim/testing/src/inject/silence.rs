@@ -194,11 +194,16 @@ impl State {
         Some((pod.spec.node_name.clone()?, pods))
     }
 
-    fn kill_node(&mut self, node: String, is_deleted_now: bool, replaced_at: Time) {
-        match is_deleted_now {
-            true => self.world.lose_node(&node),
-            false => self.world.silence_node(&node),
+    /// Stops the node's kubelet, and deletes its Node object if `is_deleted` is set.
+    fn take_node_down(&mut self, node: &str, is_deleted: bool) {
+        match is_deleted {
+            true => self.world.lose_node(node),
+            false => self.world.silence_node(node),
         };
+    }
+
+    fn kill_node(&mut self, node: String, is_deleted_now: bool, replaced_at: Time) {
+        self.take_node_down(&node, is_deleted_now);
         self.silences.dead_nodes.insert(node.clone());
         self.set_timer(replaced_at, move |state| {
             state.world.lose_node(&node);
@@ -209,10 +214,7 @@ impl State {
     }
 
     fn disconnect_node(&mut self, node: String, is_deleted: bool, returns_at: Time) {
-        match is_deleted {
-            true => self.world.lose_node(&node),
-            false => self.world.silence_node(&node),
-        };
+        self.take_node_down(&node, is_deleted);
         self.silences.unreachable_nodes.insert(node.clone());
         self.heal_at(returns_at, move |state| {
             state.silences.unreachable_nodes.remove(&node);
