@@ -38,7 +38,7 @@ impl World {
 )]
 #[derive(Debug)]
 pub struct Api<'a> {
-    world: &'a mut World,
+    pub(super) world: &'a mut World,
     client_name: Name,
     /// Whether responses reach the client. This is false while a lost response is simulated.
     pub(super) delivered: bool,
@@ -69,7 +69,7 @@ impl Api<'_> {
         });
     }
 
-    fn log_result<T>(
+    pub(super) fn log_result<T>(
         &mut self,
         kind: Kind,
         verb: Verb,
@@ -143,7 +143,7 @@ impl Api<'_> {
     /// succeeds and the first event is an error. If it is in the future, the watch stays silent
     /// until that revision is reached. Read events with [`World::watch_event`].
     pub fn watch(&mut self, selector: &str, from: u64) -> Answer<WatchId> {
-        let result = self.world.open_watch(selector, from);
+        let result = self.world.open_watch(selector, from, None);
         self.log_result(Kind::Pods, Verb::Watch, "", result, |_| None)
     }
 
@@ -210,7 +210,7 @@ impl Api<'_> {
 
     /// DELETE of a Lease with preconditions. Returns the deleted Lease.
     pub fn delete_lease(&mut self, name: &str, uid: &Uid, revision: Revision) -> Answer<Lease> {
-        let result = self.world.store.delete_lease(name, uid, revision);
+        let result = self.world.delete_lease(name, uid, revision);
         self.log_result(Kind::Leases, Verb::Delete, name, result, lease_revision)
     }
 }

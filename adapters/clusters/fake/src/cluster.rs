@@ -147,12 +147,40 @@ impl FakeCluster {
     }
 
     /// Runs `act` as one request, with simulated latency before and after it.
-    async fn request<R>(&self, act: impl FnOnce(&mut World) -> R) -> R {
+    pub(super) async fn request<R>(&self, act: impl FnOnce(&mut World) -> R) -> R {
         let (request_latency, response_latency) = self.world(World::latency);
         pause(request_latency).await;
         let result = self.world(act);
         pause(response_latency).await;
         result
+    }
+
+    /// Calls `poll` whenever a watch may have a new event, until it returns one.
+    pub(super) async fn wait_for_event<T>(&self, poll: impl Fn(&mut World) -> Option<T>) -> T {
+        loop {
+            // Register for notifications before polling, so that no change in between is missed.
+            let changed = self.shared.changed.notified();
+            tokio::pin!(changed);
+            changed.as_mut().enable();
+            let (event, due) = self.world(|world| (poll(world), world.next_due()));
+            if let Some(event) = event {
+                return event;
+            }
+            // The next timer is always in the future, so this loop never spins.
+            match due.and_then(|at| self.shared.instant(at)) {
+                Some(at) => tokio::select! {
+                    biased;
+                    () = sleep_until(at) => {}
+                    () = changed => {}
+                },
+                None => changed.await,
+            }
+        }
+    }
+
+    /// Closes a watch without reading the clock, because a destructor may run outside the runtime.
+    pub(super) fn close_watch(&self, id: WatchId) {
+        self.shared.lock().world.watch_close(id);
     }
 }
 
@@ -280,36 +308,15 @@ impl OpenWatch {
         if self.ended {
             return None;
         }
-        let shared = Arc::clone(&self.cluster.shared);
-        loop {
-            // Register for notifications before polling, so that no change in between is missed.
-            let changed = shared.changed.notified();
-            tokio::pin!(changed);
-            changed.as_mut().enable();
-            let poll = |world: &mut World| {
-                let event = world.next_watch_event(&self.cluster.fleet, self.id);
-                (event, world.next_due())
-            };
-            let (event, due) = shared.with_world(poll);
-            if let Some(event) = event {
-                self.ended = matches!(event, WatchEvent::Ended(_));
-                return Some((event, self));
-            }
-            // The next timer is always in the future, so this loop never spins.
-            match due.and_then(|at| shared.instant(at)) {
-                Some(at) => tokio::select! {
-                    biased;
-                    () = sleep_until(at) => {}
-                    () = changed => {}
-                },
-                None => changed.await,
-            }
-        }
+        let poll = |world: &mut World| world.next_watch_event(&self.cluster.fleet, self.id);
+        let event = self.cluster.wait_for_event(poll).await;
+        self.ended = matches!(event, WatchEvent::Ended(_));
+        Some((event, self))
     }
 }
 
 impl Drop for OpenWatch {
     fn drop(&mut self) {
-        self.cluster.shared.lock().world.watch_close(self.id);
+        self.cluster.close_watch(self.id);
     }
 }

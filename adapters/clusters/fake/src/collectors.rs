@@ -1,10 +1,11 @@
-//! The garbage collectors: PodGC for pods whose node was deleted, and the one for pods and claims
+//! The garbage collectors: PodGC for pods whose node was deleted, and the one for objects
 //! whose owners were deleted.
 
 use super::{
     DeleteOptions,
     audit::Kind,
     containers,
+    objects::Object,
     timers::{ObjectKey, PodStep, Timer},
     world::World,
 };
@@ -75,14 +76,48 @@ impl World {
         }
     }
 
-    fn metadata(&self, kind: Kind, name: &str) -> Option<&Metadata> {
+    pub(super) fn metadata(&self, kind: Kind, name: &str) -> Option<&Metadata> {
         match kind {
+            Kind::Pods => self.store.pods.get(name).map(|pod| &pod.metadata),
             Kind::Claims => self.store.claims.get(name).map(|claim| &claim.metadata),
-            _ => self.store.pods.get(name).map(|pod| &pod.metadata),
+            _ => self.object(kind, name).map(|object| &object.metadata),
         }
     }
 
-    /// Indexes a new pod or claim under its owners, and plans garbage collection if an owner does
+    /// Replaces the owners of an object, if it exists and has others.
+    pub(super) fn set_owners(&mut self, kind: Kind, name: &str, owners: Vec<OwnerReference>) {
+        let existing = self.metadata(kind, name);
+        let Some(before) = existing.filter(|it| it.owner_references != owners).cloned() else {
+            return;
+        };
+        self.unregister_dependent(kind, &before);
+        let metadata = Metadata {
+            owner_references: owners,
+            ..before
+        };
+        self.register_dependent(kind, &metadata);
+        if let (Kind::Pods, Some(pod)) = (kind, self.store.pods.get(name)) {
+            self.write_pod(Pod {
+                metadata,
+                ..Pod::clone(pod)
+            });
+        } else if let (Kind::Claims, Some(claim)) = (kind, self.store.claims.get(name)) {
+            self.store.write_claim(Claim {
+                metadata,
+                ..Claim::clone(claim)
+            });
+        } else if let Some(object) = self.object(kind, name) {
+            self.write_object(
+                kind,
+                Object {
+                    metadata,
+                    ..Object::clone(object)
+                },
+            );
+        }
+    }
+
+    /// Indexes a new object under its owners, and plans garbage collection if an owner does
     /// not exist.
     pub(super) fn register_dependent(&mut self, kind: Kind, object: &Metadata) {
         let owners = &object.owner_references;
@@ -133,20 +168,16 @@ impl World {
         if remaining.len() == object.owner_references.len() {
             return;
         }
-        if remaining.is_empty() {
-            let deleted = match kind {
-                Kind::Claims => self.delete_claim(&key.name).map(drop),
-                _ => self
-                    .delete_pod(&key.name, &DeleteOptions::default())
-                    .map(drop),
-            };
-            debug_assert!(deleted.is_ok(), "{deleted:?}");
-        } else if let Some(pod) = self.pod_by_key(key) {
-            self.update_pod(&pod, |pod| pod.metadata.owner_references = remaining);
-        } else if let Some(claim) = self.store.claims.get(&key.name) {
-            let mut claim = Claim::clone(claim);
-            claim.metadata.owner_references = remaining;
-            self.store.write_claim(claim);
+        if !remaining.is_empty() {
+            return self.set_owners(kind, &key.name, remaining);
         }
+        let deleted = match kind {
+            Kind::Pods => self
+                .delete_pod(&key.name, &DeleteOptions::default())
+                .map(drop),
+            Kind::Claims => self.delete_claim(&key.name).map(drop),
+            _ => self.delete_object(kind, &key.name),
+        };
+        debug_assert!(deleted.is_ok(), "{deleted:?}");
     }
 }

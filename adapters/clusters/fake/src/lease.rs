@@ -1,7 +1,7 @@
 //! Leases: the store's handlers, plus admission control.
 
 use super::{Answer, audit::Kind, world::World};
-use evenkeel_core::Name;
+use evenkeel_core::{Name, Revision, Uid};
 use evenkeel_port::{Lease, LeaseSpec};
 use evenkeel_store::leases;
 
@@ -17,11 +17,24 @@ impl World {
         leases::create(self, name, spec)
     }
 
+    pub(super) fn delete_lease(
+        &mut self,
+        name: &str,
+        uid: &Uid,
+        revision: Revision,
+    ) -> Answer<Lease> {
+        let deleted = self.store.delete_lease(name, uid, revision)?;
+        self.forget_object(Kind::Leases, name);
+        Ok(deleted)
+    }
+
     /// Deletes a Lease unconditionally, as another client might.
     ///
     /// # Errors
     /// Returns 404 if the Lease does not exist.
     pub fn remove_lease(&mut self, name: &str) -> Answer<()> {
-        self.store.remove_lease(name)
+        self.store.remove_lease(name)?;
+        self.forget_object(Kind::Leases, name);
+        Ok(())
     }
 }

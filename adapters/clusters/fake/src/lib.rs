@@ -12,10 +12,13 @@ mod collectors;
 mod containers;
 mod faults;
 mod history;
+#[cfg(feature = "http")]
+pub mod http;
 mod injection;
 mod kubelet;
 mod lease;
 mod nodes;
+mod objects;
 mod overrides;
 mod placement;
 mod pods;

@@ -42,8 +42,8 @@ pub(super) struct Overrides {
     pub webhook: Option<Webhook>,
     /// Whether admission control replaces the labels of new pods and claims.
     pub replaces_labels: bool,
-    /// The UIDs of the executor pods whose labels admission control has replaced.
-    pub relabeled: OrdSet<Name>,
+    /// The manifests of the executor pods whose labels admission control has replaced, by UID.
+    pub relabeled: OrdMap<Name, Arc<serde_json::Value>>,
     /// Whether objects have lost their owners since a fleet last asked.
     pub dropped_owners: bool,
     /// Whether the API server is unreachable for fleets.

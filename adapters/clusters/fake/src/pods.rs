@@ -52,9 +52,8 @@ impl World {
         let is_gated = placement.as_ref().is_some_and(|placement| placement.gated);
         pods::init(self, &mut pod, is_gated)?;
         if is_relabeled && is_executor(manifest) {
-            self.overrides
-                .relabeled
-                .insert(pod.metadata.uid.as_str().into());
+            let (uid, manifest) = (pod.metadata.uid.as_str(), Arc::new(manifest.clone()));
+            self.overrides.relabeled.insert(uid.into(), manifest);
         }
         self.placement = placement;
         Ok(self.write_pod(pod))

@@ -191,7 +191,9 @@ impl World {
     /// Returns whether admission control replaced the pod's labels. The Kubernetes adapter
     /// recognizes such a pod by its environment, which the store does not keep.
     fn was_relabeled(&self, pod: &Pod) -> bool {
-        self.overrides.relabeled.contains(pod.metadata.uid.as_str())
+        self.overrides
+            .relabeled
+            .contains_key(pod.metadata.uid.as_str())
     }
 
     /// Fetches the existing pod after an `AlreadyExists` error (GROW-3). Returns `Exists` with the

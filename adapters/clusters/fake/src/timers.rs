@@ -5,7 +5,7 @@ use evenkeel_api::pod::{Metadata, PodStatus};
 use evenkeel_core::{Name, Time};
 use im::OrdMap;
 
-/// Identifies one pod or claim by name and UID, so that a later object with the same name does not
+/// Identifies one object by name and UID, so that a later object with the same name does not
 /// match.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct ObjectKey {
@@ -35,13 +35,16 @@ pub(super) enum Timer {
     Unprotect(ObjectKey),
     /// PodGC collects the pods of a deleted node.
     CollectOrphans(Name),
-    /// The garbage collector processes a pod or claim whose owners were deleted.
+    /// The garbage collector processes an object whose owners were deleted.
     CollectDependent(Kind, ObjectKey),
     /// The control plane marks a silent node unreachable, if it is still in the outage with this
     /// number.
     Unreachable(Name, u64),
     /// The pods' toleration of the unreachable node expires.
     TolerationExpired(Name, u64),
+    /// The Job controller and the TTL controller process a Job.
+    #[cfg(feature = "http")]
+    SyncJob(ObjectKey),
     /// A new node replaces a lost one.
     NodeReturn,
     /// The server sends a bookmark on a watch.

@@ -14,11 +14,16 @@ const WATCH_TIMEOUT: (u64, u64) = (300_000, 600_000);
 
 impl World {
     /// Opens a watch for changes after `from`. An expired revision is reported as an event, because
-    /// the request itself returns 200.
-    pub(super) fn open_watch(&mut self, selector: &str, from: u64) -> Result<WatchId, Refused> {
+    /// the request itself returns 200. Without a `timeout`, the watch gets a typical one.
+    pub(super) fn open_watch(
+        &mut self,
+        selector: &str,
+        from: u64,
+        timeout: Option<Span>,
+    ) -> Result<WatchId, Refused> {
         let selector = Selector::parse(selector)?;
-        let timeout = self.rng.watch.between(WATCH_TIMEOUT.0, WATCH_TIMEOUT.1);
-        let deadline = self.now.after(Span(timeout));
+        let typical = || Span(self.rng.watch.between(WATCH_TIMEOUT.0, WATCH_TIMEOUT.1));
+        let deadline = self.now.after(timeout.unwrap_or_else(typical));
         let is_expired = from < self.store.cached();
         let id = self.store.open_watch(selector, from, deadline);
         if !is_expired {

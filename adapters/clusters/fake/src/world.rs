@@ -5,6 +5,7 @@ use super::{
     audit::{Entry, Kind, Verb},
     capacity::{NodeState, PodRuntime},
     containers::Exit,
+    objects::Object,
     overrides::Overrides,
     placement::Placement,
     random::Random,
@@ -137,7 +138,9 @@ pub struct World {
     pub(super) deferred: OrdSet<Name>,
     /// The UIDs of all existing objects that can be owners, including pods.
     pub(super) owners: OrdSet<Name>,
-    /// The pods and claims that each owner UID owns.
+    /// The objects that the store does not hold, and the metadata of its Leases.
+    pub(super) objects: OrdMap<(Kind, Name), Arc<Object>>,
+    /// The objects that each owner UID owns.
     pub(super) dependents: OrdMap<Name, OrdSet<(Kind, Name)>>,
     /// Persistent faults and admission settings.
     pub(super) overrides: Overrides,
@@ -171,6 +174,7 @@ impl World {
             exits: OrdMap::new(),
             deferred: OrdSet::new(),
             owners: OrdSet::new(),
+            objects: OrdMap::new(),
             dependents: OrdMap::new(),
             overrides: Overrides::default(),
             fault_generation: 0,
@@ -256,6 +260,8 @@ impl World {
             Timer::TolerationExpired(node, outage) => {
                 self.evict_from_unreachable_node(&node, outage)
             }
+            #[cfg(feature = "http")]
+            Timer::SyncJob(key) => self.sync_job(&key),
             Timer::NodeReturn => self.add_next_node(),
             Timer::Bookmark(id) => self.send_bookmark(id),
             Timer::WatchEnd(id) => self.end_watch(id, Event::Closed),

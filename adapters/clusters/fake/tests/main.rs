@@ -7,6 +7,7 @@ mod cluster;
 mod deleting;
 mod faults;
 mod front;
+mod http;
 mod kit;
 mod nodes;
 mod resizing;

@@ -11,6 +11,12 @@ pub enum Kind {
     Claims,
     /// `leases`.
     Leases,
+    /// `jobs`. Like Secrets and Events, only the fake cluster's HTTP API serves them.
+    Jobs,
+    /// `secrets`.
+    Secrets,
+    /// `events`.
+    Events,
 }
 
 impl Kind {
@@ -22,6 +28,9 @@ impl Kind {
             Self::PodResize => "pods/resize",
             Self::Claims => "persistentvolumeclaims",
             Self::Leases => "leases.coordination.k8s.io",
+            Self::Jobs => "jobs.batch",
+            Self::Secrets => "secrets",
+            Self::Events => "events.events.k8s.io",
         }
     }
 }

@@ -82,7 +82,8 @@ impl Store {
         Ok(())
     }
 
-    fn write_lease(&mut self, name: &str, uid: Uid, spec: &LeaseSpec) -> Lease {
+    /// Writes a Lease at the next revision, even if its spec is unchanged.
+    pub fn write_lease(&mut self, name: &str, uid: Uid, spec: &LeaseSpec) -> Lease {
         let revision = self.next_revision();
         let lease = Lease {
             uid,

@@ -2,7 +2,6 @@
 
 use super::super::{audit::Kind, world::World};
 use evenkeel_api::{
-    claim::Claim,
     labels,
     pod::{Metadata, OwnerReference},
     stored::is_ownerless,
@@ -62,29 +61,15 @@ impl World {
         is_selected: impl Fn(Kind, &Metadata) -> bool,
         owners: &[OwnerReference],
     ) -> bool {
-        let pods = self.store.pods.current().values();
-        let pods = pods.filter(|pod| is_selected(Kind::Pods, &pod.metadata));
-        let names: Vec<String> = pods.map(|pod| pod.metadata.name.clone()).collect();
-        for name in &names {
-            let Ok(pod) = self.get_pod(name) else {
-                continue;
-            };
-            self.unregister_dependent(Kind::Pods, &pod.metadata);
-            let pod = self.update_pod(&pod, |pod| pod.metadata.owner_references = owners.to_vec());
-            self.register_dependent(Kind::Pods, &pod.metadata);
+        let pods = self.pods().map(|pod| (Kind::Pods, &pod.metadata));
+        let claims = self.claims().map(|claim| (Kind::Claims, &claim.metadata));
+        let selected = pods
+            .chain(claims)
+            .filter(|(kind, it)| is_selected(*kind, it));
+        let selected = Vec::from_iter(selected.map(|(kind, it)| (kind, it.name.clone())));
+        for (kind, name) in &selected {
+            self.set_owners(*kind, name, owners.to_vec());
         }
-        let claims = self.store.claims.current().values();
-        let claims: Vec<_> = claims
-            .filter(|claim| is_selected(Kind::Claims, &claim.metadata))
-            .cloned()
-            .collect();
-        for claim in &claims {
-            self.unregister_dependent(Kind::Claims, &claim.metadata);
-            let mut claim = Claim::clone(claim);
-            claim.metadata.owner_references = owners.to_vec();
-            let claim = self.store.write_claim(claim);
-            self.register_dependent(Kind::Claims, &claim.metadata);
-        }
-        !names.is_empty() || !claims.is_empty()
+        !selected.is_empty()
     }
 }

@@ -79,6 +79,7 @@ impl World {
         for claim in self.claims().cloned().collect::<Vec<_>>() {
             self.register_dependent(Kind::Claims, &claim.metadata);
         }
+        self.reindex_objects();
     }
 
     /// Reconciles a restored pod with `known`, the kubelet's view of it from before the restore, if
