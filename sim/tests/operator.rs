@@ -64,6 +64,7 @@ fn seeds_with_evictions_break_no_invariant() {
     let expected = [
         "admitted eviction",
         "eviction during a task",
+        "late copy",
         "outdated eviction",
     ];
     check_seeds(run_with_evictions, &expected);
@@ -95,6 +96,12 @@ fn a_late_delete_of_a_stranded_pod_ends_no_task() {
 #[test]
 fn another_pods_answer_does_not_keep_a_worker_that_never_started() {
     assert_eq!(run(7_003_774, false).violation, None);
+}
+
+/// A retried create arrives after an eviction has removed the finished pod, and the copy takes a task.
+#[test]
+fn a_late_copy_finishes_its_task() {
+    assert_eq!(run_with_evictions(14_202_221, false).violation, None);
 }
 
 #[test]

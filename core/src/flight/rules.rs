@@ -121,6 +121,12 @@ impl Config {
     pub(crate) fn separates_pool_claims(&self) -> bool {
         self.rules_version >= 4
     }
+
+    /// SERVICE: a ghost was deleted without a drain, and so was a pending worker that a disruption,
+    /// a periodic replacement, a suspension or a shutdown had released.
+    pub(crate) fn drains_every_worker(&self) -> bool {
+        self.rules_version >= 4
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

@@ -4,7 +4,7 @@ use crate::{
     ExecutorState, Snapshot,
     observed::{Source, Stopped, WorkReport},
     plan::Class,
-    types::{ExecutorId, Name, Span, Time},
+    types::{ExecutorId, Name, Span, Time, Uid},
     work::WorkState,
 };
 use std::collections::{BTreeMap, VecDeque};
@@ -21,6 +21,7 @@ const FAILURE_PERIOD: Span = Span::seconds(30);
 pub struct Target {
     /// The pod's address.
     pub address: Name,
+    uid: Uid,
     restarts: u32,
 }
 
@@ -29,6 +30,7 @@ impl Target {
         let is_probed = worker.class() == Some(Class::Running) && !worker.reports_itself();
         Some(Self {
             address: worker.address().filter(|_| is_probed)?.clone(),
+            uid: worker.uid()?.clone(),
             restarts: worker.worker().restarts.unwrap_or(0),
         })
     }
@@ -274,6 +276,10 @@ fn has_answered(state: ExecutorState<'_>) -> bool {
 
 impl Worker {
     fn run(&mut self, target: &Target) -> &mut Run {
+        // SEE-3: a ghost has the ID of an earlier pod, whose answers show nothing about it.
+        if (self.run.as_ref()).is_some_and(|run| run.target.uid != target.uid) {
+            (self.has_responded, self.was_ready, self.tries_latest) = (false, false, false);
+        }
         self.run.take_if(|run| run.target != *target);
         self.run.get_or_insert_with(|| Run {
             target: target.clone(),

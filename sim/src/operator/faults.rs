@@ -1,10 +1,14 @@
 //! Injects the edits of a Fleet's users, and the faults of its cluster.
 
 use super::{
-    plan::{Quality, SIDECAR, Workers},
+    instance::Message,
+    plan::{FLEET, Quality, SIDECAR, Workers},
     simulation::Simulation,
 };
-use evenkeel::core::{Span, Time};
+use evenkeel::{
+    core::{ActionId, Span, Time, output::Why},
+    port::Request,
+};
 
 /// The mean number of ticks between two faults.
 const MEAN_INTERVAL: u32 = 24;
@@ -25,6 +29,9 @@ impl Simulation {
     pub(super) fn maybe_inject_fault(&mut self) {
         if self.rng.u32(..MEAN_INTERVAL) > 0 {
             return;
+        }
+        if self.has_late_copies && self.rng.u8(..8) == 0 {
+            self.copy_pod();
         }
         let until = self.now.after(Span(self.rng.u64(1000..50_000)));
         let outages = &mut self.outages;
@@ -69,6 +76,22 @@ impl Simulation {
     pub(super) fn release(&mut self, quality: Quality) {
         let template = (self.desired.template / 4 + 1) * 4 + quality as u64;
         self.edit(self.desired.target, template);
+    }
+
+    /// Deletes a pod by force, together with the Secret that it owns, and lets an attempt of its create
+    /// arrive that no operator awaits anymore.
+    fn copy_pod(&mut self) {
+        let pods = self.pods.iter().map(|(id, pod)| (*id, pod.template));
+        let Some((id, template)) = self.rng.choice(pods) else {
+            return;
+        };
+        let (name, manifest) = (id.pod_name(FLEET), self.plan.manifest(id, template));
+        let _ = self.world.delete_by_force(&name);
+        self.pods.remove(&id);
+        self.secrets.remove(&id);
+        let create = Request::Create { name, manifest };
+        self.send(0, Message::Write(ActionId(0), Why::Grow1, create));
+        self.note("late copy", || id.to_string());
     }
 
     fn crash_container(&mut self) {

@@ -125,14 +125,9 @@ impl Instance {
         self.send_secrets();
     }
 
-    /// The probed workers stand for those with `workerIdentity: PodAddress`.
-    fn uses_secrets(&self) -> bool {
-        self.plan.workers != Workers::Probed
-    }
-
     fn send_secrets(&mut self) {
         let attempts = self.secrets.take_due(self.controller.snapshot());
-        if self.uses_secrets() {
+        if self.plan.uses_secrets() {
             self.outbox
                 .extend(attempts.into_iter().map(Message::Secret));
         }
@@ -159,7 +154,7 @@ impl Instance {
                 self.secrets.add(executor);
                 Request::Create {
                     name: executor.pod_name(FLEET),
-                    manifest: self.plan.manifest(executor, template, self.uses_secrets()),
+                    manifest: self.plan.manifest(executor, template),
                 }
             }
             Action::Delete {

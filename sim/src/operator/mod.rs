@@ -15,7 +15,7 @@
 //! Each seed chooses probed or reporting workers, one or two worker containers or a pool of
 //! processes, their slots, a sidecar or a proxy, a restart policy, and which releases are drained
 //! by SIGTERM. Containers crash, nodes reboot and exchange their pods' addresses, watches stall,
-//! writes fail or are slow, and the operator restarts.
+//! writes fail, are slow or take effect twice, and the operator restarts.
 //!
 //! The simulation leaves out what the operator cannot distinguish from a task: a worker that hangs
 //! after it has answered, a process of a pool that is killed alone, and a release that hangs with
@@ -53,12 +53,14 @@ pub fn run(seed: u64, with_timeline: bool) -> RunResult {
     simulation.run()
 }
 
-/// Like [`run`], with node drains whose evictions the webhook answers.
+/// Like [`run`], with node drains whose evictions the webhook answers. In even seeds, another client
+/// also deletes pods while copies of their creates are in flight.
 #[must_use]
 pub fn run_with_evictions(seed: u64, with_timeline: bool) -> RunResult {
     let mut simulation = simulation::Simulation::new(seed, with_timeline);
     simulation.plan.vary(&mut fastrand::Rng::with_seed(!seed));
     simulation.evictions = Some(evictions::Evictions::default());
+    simulation.has_late_copies = seed.is_multiple_of(2);
     simulation.run()
 }
 

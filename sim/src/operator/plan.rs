@@ -159,8 +159,13 @@ impl Plan {
         config
     }
 
+    /// The probed workers stand for those with `workerIdentity: PodAddress`.
+    pub fn uses_secrets(&self) -> bool {
+        self.workers != Workers::Probed
+    }
+
     /// Returns the manifest of a pod, with the labels and annotations that the operator sets.
-    pub fn manifest(&self, id: ExecutorId, template: u64, has_secret: bool) -> String {
+    pub fn manifest(&self, id: ExecutorId, template: u64) -> String {
         let is_probed = self.workers == Workers::Probed;
         let state = if is_probed {
             RecordedState::Unknown
@@ -179,7 +184,7 @@ impl Plan {
                 "first",
                 self.names_main_container,
             ),
-            (labels::TOKEN_DIGEST, "digest", has_secret),
+            (labels::TOKEN_DIGEST, "digest", self.uses_secrets()),
         ] {
             if is_set {
                 metadata["annotations"][key] = value.into();

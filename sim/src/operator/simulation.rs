@@ -48,11 +48,13 @@ pub(super) struct Simulation {
     pub desired: DesiredGroup,
     pub pods: BTreeMap<ExecutorId, Pod>,
     /// The workers whose Secrets exist.
-    secrets: BTreeSet<ExecutorId>,
+    pub secrets: BTreeSet<ExecutorId>,
     pub instance: Option<Instance>,
     pub outages: Outages,
     /// `None` in a run without evictions.
     pub evictions: Option<Evictions>,
+    /// Whether the faults include late copies of deleted pods.
+    pub has_late_copies: bool,
     /// The API server. The pods above take the place of its scheduler and kubelets.
     pub world: World,
     incarnations: u32,
@@ -102,6 +104,7 @@ impl Simulation {
             instance: None,
             outages: Outages::default(),
             evictions: None,
+            has_late_copies: false,
             world,
             incarnations: 0,
             sigterm_templates: BTreeSet::new(),

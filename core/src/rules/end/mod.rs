@@ -59,7 +59,8 @@ impl<S: Scope> Reducer<'_, S> {
         if was_wanted && !executor.policy(self.config).counts_failures() {
             self.delay_replacement(executor, &cause);
         }
-        executor.lifecycle = Lifecycle::Ended { reported: false };
+        let reported = executor.worker().service.is_ghost;
+        executor.lifecycle = Lifecycle::Ended { reported };
         // CLAIM: a queued pod never reached the scheduler, so it says nothing about capacity near
         // its volumes.
         if executor.node.is_none() && executor.seen().is_some() && !executor.is_queued() {

@@ -122,11 +122,14 @@ impl Reducer<'_> {
             Outcome::Done { revision, uid } => {
                 let claims = self.executors.get(&id).map(Executor::claims);
                 let claims = claims.unwrap_or_default().to_vec();
+                let needs_drain =
+                    (self.group_of(id)).is_some_and(|it| self.config.drains_ghosts(it));
                 let ours = self.on_created(id, *revision, uid.as_ref());
                 if let (false, Some(uid), Some(revision)) = (ours, uid, *revision) {
                     // SEE-3: the create made a second pod under a name that the executor's own pod
                     // had before.
-                    let ghost = OrphanPod::new(OrphanKind::Ghost, uid, revision, claims);
+                    let mut ghost = OrphanPod::new(OrphanKind::Ghost, uid, revision, claims);
+                    ghost.needs_drain = needs_drain;
                     self.upsert_orphan(id, ghost);
                 }
             }

@@ -8,12 +8,12 @@ use crate::{
     output::{Action, Why},
     plan::{Finding, WakeReason},
     reconcile::Planner,
-    rules::grow::limiter::INITIAL_RETRY_DELAY,
+    rules::{grow::limiter::INITIAL_RETRY_DELAY, service::ghosts},
     snapshot::{MAX_ID, Reducer, Scope, Sent, Write, WriteKind, first_after},
     types::{ExecutorId, Group, Name, Revision, Time, Uid},
 };
 use serde::{Deserialize, Serialize};
-use std::ops::Bound;
+use std::{ops::Bound, sync::Arc};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct OrphanPod {
@@ -32,6 +32,12 @@ pub(crate) struct OrphanPod {
     /// When a delete of an unlabeled pod first succeeded, if it is repeated until the pod is gone.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deleted_at: Option<Time>,
+    /// SERVICE: whether the pod is a ghost that is drained instead of being deleted as an orphan.
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    pub needs_drain: bool,
+    /// The latest observation of such a ghost, or `None` if only a create's response has shown it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub view: Option<Arc<PodView>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,6 +62,8 @@ impl OrphanPod {
             claims,
             blocks: None,
             deleted_at: None,
+            needs_drain: false,
+            view: None,
         }
     }
 
@@ -79,13 +87,17 @@ impl Reducer<'_> {
     pub(crate) fn add_orphan(&mut self, id: ExecutorId, view: &PodView, kind: OrphanKind) {
         let mut orphan = OrphanPod::new(kind, &view.uid, view.revision, view.claims.clone());
         orphan.deleting = view.deleting.is_some() && kind != OrphanKind::Unlabeled;
+        orphan.needs_drain = kind == OrphanKind::Ghost && ghosts::needs_drain(self.config, view);
+        orphan.view = orphan.needs_drain.then(|| Arc::new(view.clone()));
         self.upsert_orphan(id, orphan);
     }
 
     pub(crate) fn upsert_orphan(&mut self, id: ExecutorId, mut orphan: OrphanPod) {
         if let Some(known) = self.orphans.get(&id) {
             // SEE-2: ignore a stale observation, which may be of an earlier pod with this name.
-            if orphan.revision <= known.revision {
+            let awaits_view = known.needs_drain && known.view.is_none();
+            if orphan.revision < known.revision || orphan.revision == known.revision && !awaits_view
+            {
                 return;
             }
             // If the UID is unchanged, keep the open write. A pod that has regained the fleet's
@@ -106,7 +118,7 @@ impl Reducer<'_> {
         }
     }
 
-    pub(super) fn remove_orphan(&mut self, id: ExecutorId) -> Option<OrphanPod> {
+    pub(crate) fn remove_orphan(&mut self, id: ExecutorId) -> Option<OrphanPod> {
         let orphan = self.take_orphan(id)?;
         self.update_stuck_finding(id);
         if let Some(finding) = orphan.kind.finding(id.pod_name(&self.fleet)) {
@@ -184,6 +196,7 @@ impl Reducer<'_> {
         if view.revision > orphan.revision {
             let not_deleted_yet = !matches!(orphan.write, Write::Acknowledged { .. });
             if orphan.kind != OrphanKind::Kept
+                && !orphan.needs_drain
                 && not_deleted_yet
                 && classify::lost_label(self.config, view)
             {
@@ -266,7 +279,8 @@ impl<S: Scope> Reducer<'_, S> {
 
 impl Planner<'_> {
     /// SEE-3, SEE-4, LIVE-4: plans the deletion, by UID, of pods that no executor record owns:
-    /// stale duplicates, pods that lost the fleet label, and kept finished pods at shutdown.
+    /// stale duplicates, pods that lost the fleet label, and kept finished pods at shutdown. A
+    /// service's ghost starts to drain instead.
     pub(crate) fn delete_orphans(&mut self) {
         let snapshot = self.snapshot;
         if snapshot.orphans.is_empty() {
@@ -290,6 +304,13 @@ impl Planner<'_> {
             };
             if let Some(until) = snapshot.in_flight_until(self.config, *id) {
                 self.wake_at(until, WakeReason::Relist);
+                continue;
+            }
+            if orphan.needs_drain {
+                // The executor keeps its ID until its loss has been reported.
+                if orphan.view.is_some() && !snapshot.executors.contains_key(id) {
+                    self.plan.ghosts.push(*id);
+                }
                 continue;
             }
             if self.check_paused() {

@@ -4,6 +4,7 @@
 //! This file has a group's rollout progress, the delays after its failures, and its detached pods.
 
 mod draining;
+pub(crate) mod ghosts;
 pub(crate) mod index;
 pub(crate) mod plan;
 pub(crate) mod policy;

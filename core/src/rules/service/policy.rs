@@ -27,6 +27,11 @@ impl Config {
         let service = self.groups.keys().find_map(|group| self.service(group));
         Policy { service }
     }
+
+    /// SEE-3: returns whether the group's ghosts are drained, instead of being deleted at once.
+    pub(crate) fn drains_ghosts(&self, group: &str) -> bool {
+        self.service(group).is_some() && self.drains_every_worker()
+    }
 }
 
 impl Policy<'_> {

@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 /// The controller's state for a worker of a service.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
+#[allow(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(crate) struct ServiceWorker {
     pub view: WorkerView,
     /// When the latest restart was observed.
@@ -38,6 +39,9 @@ pub(crate) struct ServiceWorker {
     /// Whether an earlier incarnation has chosen the worker. Its pod does not record why.
     #[serde(skip_serializing_if = "crate::is_default")]
     pub has_inherited_drain: bool,
+    /// Whether the pod is a ghost (SEE-3), whose end is not reported.
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub is_ghost: bool,
 }
 
 impl Executor {
@@ -156,7 +160,7 @@ impl Executor {
     /// Returns whether a release under `rule` begins with a drain. A worker that seems to be pending
     /// may have started, and only a drain ends with a delete that is conditional on the revision.
     pub fn drains_on_release(&self, config: &Config, rule: Why) -> bool {
-        let may_have_started = rule == Why::Shrink2
+        let may_have_started = (rule == Why::Shrink2 || config.drains_every_worker())
             && self.class() == Some(Class::Pending)
             && self.policy(config).tracks_workers();
         self.needs_drain(config) || may_have_started && config.drains_pending_workers()

@@ -78,8 +78,8 @@ impl<S: Scope> Reducer<'_, S> {
         if !matches!(executor.lifecycle, Lifecycle::Wanted) {
             return;
         }
-        executor.lifecycle =
-            Lifecycle::released(Why::Spot, kind.cause(), executor.needs_drain(self.config));
+        let drains = executor.drains_on_release(self.config, Why::Spot);
+        executor.lifecycle = Lifecycle::released(Why::Spot, kind.cause(), drains);
         if let Lifecycle::Draining {
             until: deadline, ..
         } = &mut executor.lifecycle

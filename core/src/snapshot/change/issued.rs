@@ -21,6 +21,9 @@ impl Reducer<'_> {
             self.count_excess_delete();
             self.release(*id, Why::Shrink2, Cause::Shrunk);
         }
+        for id in &plan.ghosts {
+            self.drain_ghost(*id);
+        }
         for group in &plan.quota_turns {
             self.grant_quota_turn(group);
         }

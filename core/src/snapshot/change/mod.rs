@@ -95,6 +95,10 @@ impl Reducer<'_> {
         let before = self.index_keys(id, &executor);
         self.update_indices(id, &executor, &before, &IndexKeys::default());
         self.orders.removals.remove(&id);
+        if executor.worker().service.is_ghost {
+            let name = id.pod_name(&self.fleet);
+            self.findings.clear(&Finding::GhostPod(name));
+        }
         self.clear_probe(id, &executor.group);
         self.refresh_group(&executor.group);
     }
