@@ -539,6 +539,7 @@ impl ControllerModel {
         if is_other_pod && record.gone && record.creates == 0 {
             *record = ExecutorRecord::default();
         }
+        record.observe_stop(view);
         // Earlier observations of an executor that is not adopted yet are discarded. Its history
         // starts with the observation that adopts it.
         let newer = record

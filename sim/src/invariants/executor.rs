@@ -104,7 +104,8 @@ pub struct ExecutorRecord {
     /// Whether the pod was waiting in a queue in its latest observation.
     #[serde(skip)]
     pub(super) queued: Observed,
-    /// The revisions at which a service's worker was observed waiting for a restart.
+    /// The revisions at which a pod with this name, which may be a ghost, was observed pending or with
+    /// its worker waiting for a restart.
     #[serde(skip)]
     pub(super) stopped_revisions: BTreeSet<Revision>,
     /// The revision that the successful create returned.
@@ -260,7 +261,11 @@ impl ExecutorRecord {
         self.scheduled.update(view.node.is_some(), uncertain);
         let is_queued = view.conditions.queued;
         self.queued.update(is_queued, uncertain);
-        if view.worker.stopped == Stopped::Worker {
+    }
+
+    /// Records the revision of `view` if it shows that the pod's worker does not run.
+    pub(super) fn observe_stop(&mut self, view: &PodView) {
+        if view.phase == Phase::Pending || view.worker.stopped == Stopped::Worker {
             self.stopped_revisions.insert(view.revision);
         }
     }

@@ -84,11 +84,12 @@ impl Invariant for JustifiedDeletes {
                     self.maybe_enlarged.insert(*executor);
                 }
                 check_not_needed(ground_truth, *process, *executor, *rule)?;
-                // SERVICE: an exit ends the drain, but only at the revision that shows it.
-                let has_exited = record
-                    .zip(*revision)
-                    .is_some_and(|(record, revision)| record.stopped_revisions.contains(&revision));
-                if !has_exited && is_still_draining(ground_truth, *process, *executor, *rule) {
+                // SERVICE: a drain ends if the worker does not run, but only at a revision that shows it.
+                let is_stopped = record.zip(*revision).is_some_and(|(record, revision)| {
+                    ground_truth.config.service(&record.group).is_some()
+                        && record.stopped_revisions.contains(&revision)
+                });
+                if !is_stopped && is_still_draining(ground_truth, *process, *executor, *rule) {
                     return violated(format!(
                         "executor {executor} was deleted while the engine was still draining it"
                     ));
