@@ -19,7 +19,10 @@
     - {key: evenkeel.dev/fleet, operator: Exists}
     - {key: evenkeel.dev/state, operator: In, values: [idle, busy, draining, unknown]}
   matchConditions:
+  # Its identity depends on the cluster, but it always sends both options, unlike kubectl and the namespace controller.
   - name: garbage-collector
     expression: >-
-      request.userInfo.username in ['system:serviceaccount:kube-system:generic-garbage-collector', 'system:kube-controller-manager'] &&
-      has(request.options.preconditions) && !has(oldObject.metadata.deletionTimestamp)
+      has(request.options.preconditions) && has(request.options.propagationPolicy) && !has(oldObject.metadata.deletionTimestamp)
+  # So does an operator of version 0.2.2, which keeps leading until its successor has started.
+  - name: other-client
+    expression: "!request.userInfo.username.endsWith(':evenkeel-operator')"

@@ -347,7 +347,7 @@ impl Controller {
         true
     }
 
-    pub async fn observe(&mut self) -> Observation {
+    pub async fn observe(&mut self, is_deleted: bool) -> Observation {
         let (template, mut has_reported) = (self.spec.template(), false);
         let (mut has_any_reported, mut terminating) = (false, 0);
         let (mut old_release, mut crashing) = (OldRelease::default(), None);
@@ -379,6 +379,7 @@ impl Controller {
             probe_error: self.prober.error(),
             drains: self.drains.status.clone(),
             allows_evictions: self.drains.allows_evictions,
+            is_deleted,
             refused: (self.endpoint.refused()).map(|(id, cause)| (self.hooks.pods.name(id), cause)),
             lease_error: self.hooks.pods.cluster.lease_refusal(),
         }

@@ -313,7 +313,8 @@ impl Runner {
     async fn publish(&mut self, controller: Option<&mut Controller>) -> bool {
         let (mut observation, mut capacity) = (None, None);
         if let Some(controller) = controller {
-            let observation = observation.insert(controller.observe().await);
+            let is_deleted = self.updates.borrow().fleet.is_deleted();
+            let observation = observation.insert(controller.observe(is_deleted).await);
             // A deleted Fleet takes over no more pods of its Deployment.
             capacity = workload::capacity(observation, controller.waits_for_reports())
                 .filter(|_| !self.updates.borrow().fleet.is_deleted());

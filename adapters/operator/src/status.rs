@@ -96,6 +96,7 @@ impl Sources {
 }
 
 /// What a running fleet contributes to the status.
+#[allow(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(super) struct Observation {
     pub fleet: FleetStatus,
     pub sources: Sources,
@@ -117,6 +118,8 @@ pub(super) struct Observation {
     pub lease_error: Option<String>,
     pub drains: DrainStatus,
     pub allows_evictions: bool,
+    /// Whether the Fleet is deleted, and stays only until its workers have drained.
+    pub is_deleted: bool,
 }
 
 /// The overall state of a Fleet.
@@ -449,6 +452,14 @@ fn assess(observation: &Observation, was_ready: bool) -> (Phase, String, String)
     let Some(group) = fleet.groups.get(GROUP) else {
         return (Phase::Reconciling, "Starting".to_owned(), String::new());
     };
+    if observation.is_deleted {
+        let message = "the Fleet is deleted once its workers have finished their tasks";
+        return (
+            Phase::Reconciling,
+            "Deleting".to_owned(),
+            message.to_owned(),
+        );
+    }
     // Draining workers may stay for hours, so they must not hold up a deployment.
     if is_synced(fleet) && group.ready >= group.desired && group.outdated == 0 {
         if let Some((reason, message)) = observation.old_release.describe(was_ready) {
@@ -539,6 +550,7 @@ mod tests {
             lease_error: None,
             drains: DrainStatus::Off,
             allows_evictions: false,
+            is_deleted: false,
         })
     }
 

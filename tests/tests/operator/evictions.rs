@@ -41,14 +41,12 @@ pub async fn install_webhook(cluster: &Cluster) -> Vec<String> {
     vec![format!("--webhook-listen={address}")]
 }
 
-/// Starts a cluster whose garbage collector has its usual service account.
+/// Starts a cluster whose garbage collector runs as the administrator, instead of as its usual account.
 async fn start_cluster() -> (Cluster, Vec<String>) {
     let plane = ControlPlane::builder().scheduler(true).kwok_nodes(2);
     let mut cluster = Cluster::start(plane, &["shop"]).await;
-    cluster.plane.start_controller_manager(&[
-        "--controllers=garbagecollector,disruption,namespace",
-        "--use-service-account-credentials",
-    ]);
+    let controllers = "--controllers=garbagecollector,disruption,namespace";
+    cluster.plane.start_controller_manager(&[controllers]);
     // No controller runs that would remove this taint.
     cluster.sh("kubectl taint nodes --all node.kubernetes.io/not-ready-");
     let flags = install_webhook(&cluster).await;
@@ -277,6 +275,9 @@ async fn deleting_a_fleet_drains_its_workers() {
             .work_until("the idle worker is gone", &workers[..1], is_alone)
             .await;
         until_stopped(&cluster, &workers[0]).await;
+        cluster
+            .until_ok("kubectl -n shop get fleet tasks | grep Deleting")
+            .await;
         let is_gone = async || {
             cluster.report(&workers[0], "drained").await;
             cluster.workers("shop").await.is_empty()

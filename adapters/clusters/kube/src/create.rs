@@ -1,7 +1,9 @@
 //! Creates pods and claims, and checks the stored object, which admission control may have changed
 //! (SEE-4).
 
-use super::{JSON, KubeCluster, delete_options, failed_write_outcome, transport::RequestError};
+use super::{
+    JSON, KubeCluster, cascading_delete_options, failed_write_outcome, transport::RequestError,
+};
 use evenkeel_api::{answer::Write, decode, pod::Metadata, stored, waits::Known};
 use evenkeel_core::{Name, Uid, input::Failure, observed::Outcome};
 use evenkeel_port::util::lock;
@@ -78,7 +80,7 @@ impl KubeCluster {
 
     /// Deletes an altered claim by UID, and returns whether that succeeded.
     async fn delete_altered_claim(&self, name: &Name, claim: AlteredClaim) -> bool {
-        let options = delete_options(Some(claim.uid), None, None);
+        let options = cascading_delete_options(claim.uid, None);
         let outcome = self
             .write(Write::Delete, &self.claim_path(name), options)
             .await;

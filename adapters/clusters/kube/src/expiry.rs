@@ -2,7 +2,7 @@
 //! decides which requests to send.
 
 use super::{
-    JSON, KubeCluster, delete_options,
+    JSON, KubeCluster, cascading_delete_options,
     transport::{RequestError, encode},
 };
 use evenkeel_api::{
@@ -117,7 +117,7 @@ impl ExpiringOwner<'_> {
         let revision = revision.map(str::parse).transpose();
         let revision = revision.map_err(|_| Failure::Undecodable)?;
         // The options include the propagation policy, without which a Job orphans its dependents.
-        let options = delete_options(Some(uid.into()), revision, None);
+        let options = cascading_delete_options(uid.into(), revision);
         let content = Some((JSON, options.into_bytes()));
         let transport = &self.0.transport;
         match transport

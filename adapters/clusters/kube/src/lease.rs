@@ -1,7 +1,7 @@
 //! Reads and writes the fleet's Lease by compare-and-swap on `coordination.k8s.io/v1`.
 
 use super::{
-    JSON, delete_options,
+    JSON, cascading_delete_options,
     expiry::owner_of,
     transport::{RequestError, Transport, encode},
 };
@@ -74,7 +74,7 @@ impl LeaseObject {
                 ("update", Method::PUT, &self.path, object)
             }
             LeaseRequest::Delete { uid, revision } => {
-                let options = delete_options(Some(uid), Some(revision), None);
+                let options = cascading_delete_options(uid, Some(revision));
                 let options = options.into_bytes();
                 self.write(wire, "delete", Method::DELETE, &self.path, options)
                     .await?;

@@ -378,7 +378,7 @@ impl KubeCluster {
         match claim {
             Ok(claim) if claim.is_of(&self.fleet) => {
                 let uid = Uid::from(&*claim.metadata.uid);
-                let options = delete_options(Some(uid), None, None);
+                let options = cascading_delete_options(uid, None);
                 self.write(Write::Delete, path, options).await
             }
             Ok(_) => Outcome::Absent,
@@ -504,7 +504,7 @@ impl Cluster for KubeCluster {
                 uid,
                 revision,
             } => {
-                let options = delete_options(uid, revision, self.delete_grace_period);
+                let options = pod_delete_options(uid, revision, self.delete_grace_period);
                 self.write(Write::Delete, &self.pod_path(&name), options)
                     .await
             }
@@ -639,9 +639,8 @@ fn failed_write_outcome(write: Write, error: RequestError) -> Outcome {
     }
 }
 
-/// Builds `DeleteOptions` with the given preconditions. The grace period is never 0, which would
-/// remove a pod whose containers still run.
-fn delete_options(uid: Option<Uid>, revision: Option<Revision>, grace: Option<Duration>) -> String {
+/// Builds `DeleteOptions` with the given preconditions.
+fn delete_options(uid: Option<Uid>, revision: Option<Revision>) -> serde_json::Value {
     let mut preconditions = json!({});
     if let Some(uid) = uid {
         preconditions["uid"] = uid.to_string().into();
@@ -649,10 +648,25 @@ fn delete_options(uid: Option<Uid>, revision: Option<Revision>, grace: Option<Du
     if let Some(revision) = revision {
         preconditions["resourceVersion"] = revision.to_string().into();
     }
-    let mut options = json!({
-        "apiVersion": "v1", "kind": "DeleteOptions",
-        "propagationPolicy": "Background", "preconditions": preconditions,
-    });
+    json!({"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": preconditions})
+}
+
+/// Builds the `DeleteOptions` of an object whose dependents are deleted in the background.
+fn cascading_delete_options(uid: Uid, revision: Option<Revision>) -> String {
+    let mut options = delete_options(Some(uid), revision);
+    options["propagationPolicy"] = "Background".into();
+    options.to_string()
+}
+
+/// Builds the `DeleteOptions` of a pod. The grace period is never 0, which would remove a pod whose
+/// containers still run. The propagation policy keeps its default, `Background`, because the
+/// operator's webhook recognizes the garbage collector by an explicit one.
+fn pod_delete_options(
+    uid: Option<Uid>,
+    revision: Option<Revision>,
+    grace: Option<Duration>,
+) -> String {
+    let mut options = delete_options(uid, revision);
     if let Some(grace) = grace {
         options["gracePeriodSeconds"] = grace.as_secs().max(1).into();
     }
