@@ -47,7 +47,9 @@ impl Leader {
     pub async fn acquire(&mut self) {
         let mut last_message = String::new();
         loop {
-            let message = match self.execute(LeaseOperation::Take).await {
+            let result = self.execute(LeaseOperation::Take).await;
+            let has_failed = matches!(result, LeaseResult::Failed(_));
+            let message = match result {
                 LeaseResult::Held { incarnation, .. } => {
                     self.incarnation = incarnation;
                     return tracing::info!(target: "evenkeel::operator::leader", "acquired the leader Lease");
@@ -62,7 +64,12 @@ impl Leader {
                 }
             };
             if message != last_message {
-                tracing::warn!(target: "evenkeel::operator::leader", "waiting for the leader Lease: {message}");
+                // The chart's second replica waits for as long as it runs.
+                if has_failed {
+                    tracing::warn!(target: "evenkeel::operator::leader", "cannot acquire the leader Lease: {message}");
+                } else {
+                    tracing::info!(target: "evenkeel::operator::leader", "waiting for the leader Lease: {message}");
+                }
                 last_message = message;
             }
             sleep(RETRY_INTERVAL).await;
