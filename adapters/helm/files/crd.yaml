@@ -176,7 +176,7 @@ spec:
                 minimum: 0.0
                 type: integer
               roll:
-                description: "How rollouts replace workers."
+                description: "How rollouts replace workers. With workloadRef, a Fleet that sets neither maxSurge nor maxUnavailable takes both from the Deployment."
                 properties:
                   every:
                     description: "Interval between replacements, even if the template is unchanged. Takes a duration (90s, 1h30m), not 0, or never. Default: never."

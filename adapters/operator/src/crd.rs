@@ -126,7 +126,8 @@ fn roll_schema() -> Value {
     max_draining["pattern"] = "^([0-9]{1,6}%|none)$".into();
     json!({
         "type": "object",
-        "description": "How rollouts replace workers.",
+        "description": "How rollouts replace workers. With workloadRef, a Fleet that sets neither maxSurge \
+            nor maxUnavailable takes both from the Deployment.",
         "properties": {
             "maxSurge": amount_schema("Maximum workers above the target, as a number or a percentage, \
                 which is rounded up. Draining workers don't count. Default: 25%."),

@@ -110,6 +110,7 @@ async fn deployment_drives_its_fleet() {
 
     roll_out_and_back(&cluster).await;
     fail_on_a_bad_release(&cluster).await;
+    follow_the_rollout_limits(&cluster).await;
     pause(&mut cluster).await;
     survive_other_clients(&mut cluster).await;
 }
@@ -164,6 +165,24 @@ async fn fail_on_a_bad_release(cluster: &Cluster) {
     cluster.sh(&format!(
         "kubectl -n shop rollout undo deployment/web\n{wait}"
     ));
+    until_rolled_out(cluster, "worker:1", &[]).await;
+}
+
+/// With a Fleet's own defaults, both old workers would stay until a new one has reported.
+async fn follow_the_rollout_limits(cluster: &Cluster) {
+    let limits = json!({"maxSurge": 0, "maxUnavailable": 1});
+    let patch = json!({"spec": {"strategy": {"rollingUpdate": limits}}});
+    let old = cluster.workers("shop").await;
+    cluster.sh(&format!(
+        "kubectl -n shop patch deployment/web -p '{patch}'
+        kubectl -n shop set image deployment/web worker=worker:in-place"
+    ));
+    let is_one_stopped = async || {
+        let first = cluster.report(&old[0], "idle").await;
+        (first == "stop") != (cluster.report(&old[1], "idle").await == "stop")
+    };
+    cluster.until("one old worker drains", is_one_stopped).await;
+    cluster.sh("kubectl -n shop rollout undo deployment/web");
     until_rolled_out(cluster, "worker:1", &[]).await;
 }
 

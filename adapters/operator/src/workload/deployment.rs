@@ -4,7 +4,7 @@ use crate::resource::Key;
 use k8s_openapi::{api::apps::v1, apimachinery::pkg::apis::meta::v1::ObjectMeta};
 use kube::Resource;
 use serde::{Deserialize, Deserializer};
-use serde_json::value::RawValue;
+use serde_json::{Value, value::RawValue};
 
 /// Identifies one version of a Deployment's spec.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -50,14 +50,20 @@ pub(super) struct Spec {
 }
 
 #[derive(Debug, Default, Deserialize)]
-#[serde(default)]
+#[serde(default, rename_all = "camelCase")]
 struct Strategy {
     r#type: String,
+    rolling_update: Value,
 }
 
 impl Spec {
     pub fn is_recreate(&self) -> bool {
         self.strategy.r#type == "Recreate"
+    }
+
+    /// Returns `maxSurge` or `maxUnavailable`, or `null` if the strategy has no such limit.
+    pub fn rollout_limit(&self, name: &str) -> &Value {
+        &self.strategy.rolling_update[name]
     }
 }
 

@@ -1,4 +1,5 @@
-//! Reads a Fleet's `workloadRef`, and completes its spec with the Deployment's template.
+//! Reads a Fleet's `workloadRef`, and completes its spec with the Deployment's template and
+//! rollout limits.
 
 use super::{
     conflicts,
@@ -52,6 +53,7 @@ pub(super) fn complete(
         let (_, message) = conflicts::recreate(name);
         return Err(format!("spec.workloadRef: {message}"));
     }
+    inherit_rollout_limits(&mut spec["roll"], deployment);
     if deployment.spec.paused {
         if current.is_null() {
             return Err(format!(
@@ -73,4 +75,68 @@ pub(super) fn complete(
     }
     spec["template"] = template;
     Ok(spec)
+}
+
+/// Gives `roll` the Deployment's limits, unless it has one of its own. The two depend on each other:
+/// a mix could allow neither an extra worker nor an unavailable one.
+fn inherit_rollout_limits(roll: &mut Value, deployment: &Deployment) {
+    const LIMITS: [&str; 2] = ["maxSurge", "maxUnavailable"];
+    // Validation reports a `roll` of any other type.
+    let is_valid = roll.is_null() || roll.is_object();
+    if is_valid && LIMITS.iter().all(|name| roll[name].is_null()) {
+        for name in LIMITS {
+            roll[name] = deployment.spec.rollout_limit(name).clone();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::settings::{GROUP, Spec};
+    use evenkeel_core::service::Amount::{Count, Percent};
+    use kube::core::ObjectMeta;
+    use serde_json::json;
+
+    #[test]
+    fn fleet_without_rollout_limits_takes_those_of_its_deployment() {
+        let in_place = json!({"maxSurge": 0, "maxUnavailable": 1});
+        let in_percent = json!({"maxSurge": "0%", "maxUnavailable": "10%"});
+        for (roll, limits, expected) in [
+            (json!(null), &in_place, (Count(0), Count(1))),
+            (
+                json!({"every": "1h"}),
+                &in_percent,
+                (Percent(0), Percent(10)),
+            ),
+            (
+                json!({"maxUnavailable": 0}),
+                &in_place,
+                (Percent(25), Count(0)),
+            ),
+            (json!(null), &json!(null), (Percent(25), Percent(25))),
+        ] {
+            let template = json!({"spec": {"containers": [{"name": "a", "image": "a:1"}]}});
+            let deployment = json!({"metadata": {"name": "web"}, "spec": {
+                "strategy": {"rollingUpdate": limits}, "template": template}});
+            let deployment = serde_json::from_str(&deployment.to_string()).expect("a Deployment");
+            let spec = json!({"replicas": 2, "roll": roll, "workloadRef": {"name": "web"}});
+            let spec = complete(spec, &deployment, Value::Null).expect("a complete spec");
+            let metadata = ObjectMeta {
+                name: Some("tasks".to_owned()),
+                ..ObjectMeta::default()
+            };
+            let config = Spec::parse(&metadata, &spec)
+                .expect("valid")
+                .settings
+                .file
+                .config;
+            let service = config.service(GROUP).expect("a service");
+            assert_eq!(
+                (service.max_surge, service.max_unavailable),
+                expected,
+                "{spec}"
+            );
+        }
+    }
 }
