@@ -209,8 +209,13 @@ impl Nodes {
         // Luck must not decide which pod gets the last slot.
         pending.sort_by_key(|(_, pod)| (pod.quality, Reverse(pod.version)));
         let node = format!("{}-{}", self.namespace, self.drains);
+        // The token is then valid only from the pod's address, and all reports come from this process.
+        let is_bound = (self.extras).is_some_and(|it| it.restricts_secrets() && !it.is_probed);
         for (name, pod) in pending.into_iter().take(room) {
-            pod.address = Some(new_address());
+            pod.address = Some(match is_bound {
+                true => Ipv4Addr::LOCALHOST,
+                false => new_address(),
+            });
             pod.is_started = cluster
                 .admin
                 .bind(&self.namespace, name, &node)

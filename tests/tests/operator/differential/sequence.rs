@@ -73,6 +73,12 @@ impl Extras {
             survives_drains: rng.bool(),
         }
     }
+
+    /// Returns whether the Fleet needs `workerIdentity: PodAddress`. A quota on Secrets always does,
+    /// because no controller frees it here.
+    pub fn restricts_secrets(self) -> bool {
+        self.secret_quota.is_some() || matches!(self.policy, Some(Policy::NoSecretVariables))
+    }
 }
 
 /// The choices of one seed.

@@ -116,9 +116,10 @@ impl Trial {
         let probe = extras
             .is_probed
             .then(|| json!({"port": *PORT, "drain": {"path": "/drain"}}));
+        let identity = extras.restricts_secrets().then_some("PodAddress");
         let fleet = json!({"apiVersion": "evenkeel.dev/v1alpha1", "kind": "Fleet", "metadata": {"name": "w", "labels": labels},
             "spec": {"replicas": self.replicas, "template": template, "roll": limits, "probe": probe,
-                "surviveDrains": extras.survives_drains}});
+                "workerIdentity": identity, "surviveDrains": extras.survives_drains}});
         let [first, idle, busy] = &self.sides;
         [
             (
