@@ -104,6 +104,18 @@ fn a_late_copy_finishes_its_task() {
     assert_eq!(run_with_evictions(14_202_221, false).violation, None);
 }
 
+/// A late copy has an outdated template that no other pod has, so it drains without SIGTERM.
+#[test]
+fn a_late_copy_of_a_forgotten_template_is_removed() {
+    for seed in [31_001_252, 31_003_856, 31_003_896, 31_004_806] {
+        assert_eq!(
+            run_with_evictions(seed, false).violation,
+            None,
+            "seed {seed}"
+        );
+    }
+}
+
 #[test]
 fn a_seed_always_gives_the_same_run() {
     assert_eq!(run(0, true), run(0, true));
