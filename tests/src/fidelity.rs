@@ -10,6 +10,9 @@
 //!
 //! [`history`] contains fixed cases in which the server loses its history.
 //!
+//! [`ServedFake`] sends the requests through the fake's HTTP API. [`adapter`] has fixed cases for
+//! the requests of the Kubernetes adapter that an `Op` cannot express.
+//!
 //! The following are not compared:
 //! - Races. Steps with differing results are run again, and only count if they differ again. On a
 //!   busy machine, a pod whose owner never existed may be garbage collected before it is scheduled.
@@ -22,6 +25,7 @@
 //!   next resync, up to 5 minutes later.
 //! - Node removal, which the conformance suite covers.
 
+pub mod adapter;
 mod fake;
 mod fake_site;
 pub mod history;
@@ -31,6 +35,7 @@ mod op;
 mod planted;
 mod planted_site;
 mod random;
+mod served;
 mod session;
 mod steps;
 
@@ -43,6 +48,7 @@ pub use self::{
     planted::{BuggyServer, ServerBug},
     planted_site::{BuggySite, SiteBug},
     random::ops,
+    served::ServedFake,
     session::{Session, run},
     steps::{Site, Step, steps},
 };

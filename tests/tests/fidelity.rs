@@ -7,8 +7,8 @@
 use evenkeel_tests::{
     control_plane::ControlPlane,
     fidelity::{
-        BuggyServer, BuggySite, FakeServer, FakeSite, KubeServer, KubeSite, Op, ServerBug, Session,
-        Site, SiteBug, Step,
+        BuggyServer, BuggySite, FakeServer, FakeSite, KubeServer, KubeSite, Op, ServedFake,
+        ServerBug, Session, Site, SiteBug, Step, adapter,
         history::{self, Disruption, HistoryCase},
         ops, run, steps,
     },
@@ -60,6 +60,15 @@ fn difference(ops: &[Op], real: &[Value], fake: &[Value]) -> Option<String> {
     ))
 }
 
+/// Sends `ops` to the fake, both directly and through its HTTP API, and describes the first
+/// difference from the `real` responses.
+async fn difference_of_fake(ops: &[Op], real: &[Value]) -> Option<String> {
+    let direct = run(ops, &mut FakeServer::default()).await;
+    let served = run(ops, &mut ServedFake::default()).await;
+    let over_http = || Some(format!("over HTTP, {}", difference(ops, real, &served)?));
+    difference(ops, real, &direct).or_else(over_http)
+}
+
 /// A recorded sequence of inputs and their results, so that the fake can be checked on a machine
 /// without a control plane.
 #[derive(Serialize, Deserialize)]
@@ -89,8 +98,7 @@ async fn apply_steps(steps: &[Step], site: &mut dyn Site) -> Vec<Value> {
 #[tokio::test]
 async fn fake_matches_recorded_responses() {
     for (line, Recording { inputs, results }) in load_recordings(REQUESTS).into_iter().enumerate() {
-        let fake = run(&inputs, &mut FakeServer::default()).await;
-        let difference = difference(&inputs, &results, &fake);
+        let difference = difference_of_fake(&inputs, &results).await;
         assert_eq!(difference, None, "{REQUESTS}:{}", line + 1);
     }
 }
@@ -363,10 +371,32 @@ async fn random_requests_match_a_real_server() {
     let differ = async move |name: &str, ops: &Vec<Op>| {
         let mut real = KubeServer::new(&plane, name).await;
         let real = run(ops, &mut real).await;
-        let fake = run(ops, &mut FakeServer::default()).await;
-        difference(ops, &real, &fake)
+        difference_of_fake(ops, &real).await
     };
     assert_no_differences(env_number("FIDELITY_SEQUENCES", 200), ops, 200, differ).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn adapter_requests_match_a_real_server() {
+    needs_control_plane!("adapter_requests_match_a_real_server");
+    let plane = ControlPlane::builder().start().await;
+    let real = adapter::send_requests(plane.client()).await;
+    let fake = adapter::send_requests(ServedFake::default().client()).await;
+    let different = real.iter().zip(&fake).filter(|(real, fake)| real != fake);
+    let different = different.map(|(real, fake)| format!("real: {real}\nfake: {fake}"));
+    let different = Vec::from_iter(different);
+    assert!(different.is_empty(), "{}", different.join("\n\n"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn timer_expires_as_with_real_controllers() {
+    needs_control_plane!("timer_expires_as_with_real_controllers");
+    let plane = ControlPlane::builder().controller_manager(true);
+    let plane = plane.start().await;
+    let real = adapter::expire_timer(plane.client(), tokio::time::sleep).await;
+    let server = ServedFake::default();
+    let fake = adapter::expire_timer(server.client(), async |time| server.advance(time)).await;
+    assert_eq!(fake, real);
 }
 
 /// Maximum time for the real controllers to reach the state that the fake reached.

@@ -12,7 +12,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 /// A fake API server whose clock never advances.
-pub struct FakeServer(World);
+pub struct FakeServer(pub(super) World);
 
 impl Default for FakeServer {
     fn default() -> Self {
@@ -72,6 +72,12 @@ fn version(version: &Version) -> (Uid, Revision) {
 #[async_trait]
 impl Server for FakeServer {
     async fn send(&mut self, call: Call) -> Result<Reply, Refused> {
+        self.execute(call)
+    }
+}
+
+impl FakeServer {
+    pub(super) fn execute(&mut self, call: Call) -> Result<Reply, Refused> {
         if let Call::Watch {
             selector,
             from,
@@ -131,9 +137,7 @@ impl Server for FakeServer {
             }
         }
     }
-}
 
-impl FakeServer {
     /// Applies a compaction or restart to the server.
     pub(super) fn disrupt(&mut self, disruption: Disruption) {
         match disruption {

@@ -1,7 +1,7 @@
 //! Cases in which a server loses history, through an etcd compaction or a restart, and is then
 //! asked about earlier revisions.
 
-use super::{FakeServer, Op, PodVariant, Precondition, Session};
+use super::{Op, PodVariant, Precondition, ServedFake, Session};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -123,9 +123,9 @@ pub fn follow_up_ops() -> Vec<Vec<Op>> {
     ]
 }
 
-/// Runs `case` on the fake cluster and returns the normalized responses.
+/// Runs `case` on the fake cluster, through its HTTP API, and returns the normalized responses.
 pub async fn run_on_fake(case: &HistoryCase) -> Vec<Value> {
-    let (mut session, mut server) = (Session::default(), FakeServer::default());
+    let (mut session, mut server) = (Session::default(), ServedFake::default());
     let mut responses = session.run(&setup_ops(), &mut server).await;
     for disruption in &case.past {
         server.disrupt(*disruption);

@@ -29,11 +29,15 @@ const STRICT_VALIDATION: &str = "?fieldValidation=Strict";
 impl KubeServer {
     /// Creates the namespace.
     pub async fn new(plane: &ControlPlane, namespace: &str) -> Self {
-        let admin = plane.admin();
-        admin.create_namespace(namespace).await;
+        plane.admin().create_namespace(namespace).await;
+        Self::with_client(plane.client(), namespace)
+    }
+
+    /// Uses an existing namespace.
+    pub(super) fn with_client(client: kube::Client, namespace: &str) -> Self {
         Self {
-            admin,
-            client: plane.client(),
+            admin: Admin::new(client.clone()),
+            client,
             namespace: namespace.to_owned(),
         }
     }

@@ -14,7 +14,7 @@
 //! | Jobs | get, create, patch, delete |
 //! | Events | list, create, patch |
 //! | Secrets | create |
-//! | others | the version, access reviews, and the absence of Karpenter |
+//! | others | the version, access reviews, and the discovery of Leases and of Karpenter, which is absent |
 //!
 //! Any other request, including one for another namespace, fails with 501 and a message that names
 //! it. Pods and claims have only the fields that a fleet reads. Jobs, Secrets and Events are not
@@ -46,7 +46,7 @@ use evenkeel_core::Name;
 use http::Response;
 use request::Route;
 use response::Reply;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 /// The version of Kubernetes whose behavior the fake reproduces.
 const VERSION: &str = "v1.36.3";
@@ -114,6 +114,8 @@ impl ApiRequest {
         }
         let mut copy = api.world.clone();
         let mut result = handler(&mut copy.api(""), self, kind, verb);
+        // The next object must not get the same UID and generated name.
+        api.world.rng.names = copy.rng.names;
         if let Ok(Reply::Object(object)) = &mut result
             && let Some(metadata) = object["metadata"].as_object_mut()
         {
@@ -127,13 +129,19 @@ impl ApiRequest {
         match self.route {
             Route::Version => Ok(Reply::Object(json!({"gitVersion": VERSION}))),
             Route::AccessReview => {
-                let mut review: Value = self.json()?;
-                let wanted = &review["spec"]["resourceAttributes"];
+                let mut review: Map<String, Value> = self.json()?;
+                let wanted = &review.get("spec").unwrap_or(&Value::Null)["resourceAttributes"];
                 let is_denied = world.overrides.denied.iter().any(|(kind, verb)| {
                     wanted["resource"] == request::plural(*kind) && wanted["verb"] == verb.name()
                 });
-                review = json!({"spec": review["spec"], "status": {"allowed": !is_denied}});
-                Ok(Reply::Object(review))
+                review.insert("status".to_owned(), json!({"allowed": !is_denied}));
+                Ok(Reply::object(review))
+            }
+            Route::LeaseDiscovery => {
+                let leases = json!({"name": "leases", "kind": "Lease", "namespaced": true});
+                let list =
+                    json!({"apiVersion": "v1", "kind": "APIResourceList", "resources": [leases]});
+                Ok(Reply::Object(list))
             }
             Route::Karpenter => Err(refusal::refused(404, "", "404 page not found\n".to_owned())),
             Route::Resource(..) | Route::Unsupported => Err(self.unsupported()),

@@ -64,6 +64,7 @@ pub(super) enum Route {
     Resource(Kind, Verb),
     Version,
     AccessReview,
+    LeaseDiscovery,
     Karpenter,
     Unsupported,
 }
@@ -108,6 +109,7 @@ impl ApiRequest {
         };
         request.route = match (request.method.as_str(), head.uri.path()) {
             ("GET", "/version") => Route::Version,
+            ("GET", "/apis/coordination.k8s.io/v1") => Route::LeaseDiscovery,
             ("GET", "/apis/karpenter.sh") => Route::Karpenter,
             ("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews") => {
                 Route::AccessReview
