@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs async engines in the simulation: the search of the runtime, the examples, the planted bugs, and a test with tokio's seed.
+# Runs async engines in the simulation: the searches of the runtime and of KubeCluster, the examples, the planted bugs, and a test with tokio's seed.
 # SEARCH_ROUND=N selects the Nth range of seeds.
 source .ci/lib/common.sh
 
@@ -11,6 +11,11 @@ search_runtime() {
     cargo test "${package[@]}" --profile search --test outside runtime:: -- --nocapture
 }
 
+search_kube_cluster() {
+  KUBE_SEEDS=$((round * 5000))..$(((round + 1) * 5000)) \
+    cargo test --locked -p evenkeel-kube-search --profile search -- --nocapture
+}
+
 # The flag changes every crate, so this build has its own directory.
 test_with_tokio_seed() {
   RUSTFLAGS='--cfg tokio_unstable' cargo test "${package[@]}" --target-dir target/tokio-unstable --test outside determinism::
@@ -18,6 +23,7 @@ test_with_tokio_seed() {
 
 step lint cargo clippy "${package[@]}" --all-targets -- -D warnings
 step runtime search_runtime
+step kube search_kube_cluster
 step jobs cargo run "${package[@]}" --profile search --example jobs 2000
 step network cargo run "${package[@]}" --profile search --example network 500
 step workers env WORKERS_SEEDS=2000 cargo test "${package[@]}" --profile search --test outside workers::

@@ -16,7 +16,7 @@ use evenkeel::{
         output::{Action, LeaseOperation, Why},
     },
     fake::World,
-    port::{Request, Step},
+    port::Step,
 };
 use evenkeel_sim::invariants::{Checker, Fact, all_invariants};
 use serde_json::Value;
@@ -353,9 +353,9 @@ impl FleetState<'_> {
         });
     }
 
-    /// Checks a write that has taken effect.
-    pub fn check_write(&mut self, sent: &Sent, request: &Request, is_late: bool) {
-        if let Request::Create { name, .. } = request
+    /// Checks a write that has taken effect. `created` is the name of the pod that it has created.
+    pub fn check_write(&mut self, sent: &Sent, created: Option<&str>, is_late: bool) {
+        if let Some(name) = created
             && let Some(pod) = self.world.pod(name).cloned()
         {
             if is_late && self.checks.has_fleet_ended && self.checks.running.is_empty() {

@@ -3,6 +3,9 @@
 //! Unlike a `FakeCluster`, it takes the time from the run and not from its caller's runtime, and a
 //! request that was sent arrives even if its sender has timed out or crashed.
 
+#[cfg(feature = "link")]
+pub(crate) mod link;
+
 use crate::{
     checks::Sent,
     inject::{Moment, REQUESTS, RESPONSES},
@@ -282,17 +285,35 @@ fn apply_write(
             .world
             .add_owner(owner["uid"].as_str().unwrap_or_default());
     }
+    let created = match request {
+        Request::Create { name, .. } => Some((&**name, manifest)),
+        _ => None,
+    };
+    let write = |world: &mut World| world.submit(fleet, request);
+    observe_write(state, fleet, created, sent, is_late, write)
+}
+
+/// Executes and checks a write. `created` has the name and the manifest of the pod that it creates.
+fn observe_write<R>(
+    state: &mut State,
+    fleet: &Name,
+    created: Option<(&str, serde_json::Value)>,
+    sent: Option<Sent>,
+    is_late: bool,
+    write: impl FnOnce(&mut World) -> R,
+) -> R {
     let before = state.world.revision();
-    let outcome = state.world.submit(fleet, request);
+    let outcome = write(&mut state.world);
+    let created_name = created.as_ref().map(|(name, _)| *name);
     // An error may hide that the write took effect.
     let is_applied = state.world.revision() != before;
-    if let Request::Create { name, .. } = request
+    if let Some((name, manifest)) = created
         && let Some(pod) = state.world.pod(name).filter(|_| is_applied)
     {
         state.manifests.insert(pod.metadata.uid.clone(), manifest);
     }
     if let Some(sent) = sent.filter(|_| is_applied) {
-        state.of(fleet).check_write(&sent, request, is_late);
+        state.of(fleet).check_write(&sent, created_name, is_late);
     }
     outcome
 }
@@ -303,17 +324,25 @@ struct Watch(Connection, WatchId);
 impl Watch {
     /// Returns the next event, and the watch unless it has ended.
     async fn next(self) -> (WatchEvent, Option<Self>) {
-        let (connection, id) = (&self.0, self.1);
+        let poll = |world: &mut World| world.next_watch_event(&self.0.fleet, self.1);
+        match self.wait_for(poll).await {
+            event @ WatchEvent::Ended(_) => (event, None),
+            event => (event, Some(self)),
+        }
+    }
+
+    /// Calls `poll` whenever the watch may have a new event, until it returns one.
+    async fn wait_for<T>(&self, poll: impl Fn(&mut World) -> Option<T>) -> T {
+        let connection = &self.0;
         let changes = connection.state().watches.clone();
         loop {
             connection.wait_for_link(RESPONSES).await;
             let changed = changes.notified();
             let event = connection
                 .state_if_alive()
-                .and_then(|mut state| state.world.next_watch_event(&connection.fleet, id));
+                .and_then(|mut state| poll(&mut state.world));
             match event {
-                Some(event @ WatchEvent::Ended(_)) => return (event, None),
-                Some(event) => return (event, Some(self)),
+                Some(event) => return event,
                 None => changed.await,
             }
         }

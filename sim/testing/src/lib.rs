@@ -68,6 +68,8 @@ mod trace;
 mod workers;
 
 pub use cluster::cluster_for;
+#[cfg(feature = "link")]
+pub use cluster::link::Link;
 pub use expect::reached;
 pub use failure::Failure;
 pub use fault::Fault;

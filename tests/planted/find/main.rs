@@ -49,7 +49,7 @@ fn run(args: &Args) -> Result<bool, String> {
     });
     // These use all threads and enable their bug globally, so they run separately.
     let (global, others): (Vec<_>, Vec<_>) =
-        tasks.partition(|(_, finder)| matches!(*finder, "explore" | "runtime"));
+        tasks.partition(|(_, finder)| matches!(*finder, "explore" | "runtime" | "kube"));
     let jobs = args
         .jobs
         .unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from));
@@ -60,7 +60,8 @@ fn run(args: &Args) -> Result<bool, String> {
         .iter()
         .map(|(bug, finder)| {
             run_finder(bug, finder, || match *finder {
-                "runtime" => runtime::find(bug, jobs),
+                "runtime" => runtime::find(bug, |cluster| cluster, jobs),
+                "kube" => runtime::find(bug, evenkeel_kube_search::connect, jobs),
                 _ => worlds::find(bug, jobs),
             })
         })

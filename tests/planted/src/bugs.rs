@@ -30,7 +30,8 @@ pub struct BugSpec {
     pub what: String,
     /// The tests that must detect the bug: `scenarios` (those that name the rule), `explore`, or
     /// the invariant that the search is expected to find violated. The prefixes `operator-` and
-    /// `expiry-` select those simulations instead, and `runtime` is the search of the runtime.
+    /// `expiry-` select those simulations instead, `runtime` is the search of the runtime, and
+    /// `kube` is that search on `KubeCluster`.
     pub found_by: Vec<String>,
     /// The kind of test case that the search generates, if ordinary ones rarely reveal the bug.
     #[serde(default)]

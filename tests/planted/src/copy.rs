@@ -16,9 +16,10 @@ use std::{
 type Files<'a> = BTreeMap<&'a str, Vec<(&'a Bug, &'a Edit)>>;
 
 /// The manifests of the crates that have bugs.
-const MANIFESTS: [&str; 3] = [
+const MANIFESTS: [&str; 4] = [
     "core/Cargo.toml",
     "adapters/api/Cargo.toml",
+    "adapters/clusters/kube/Cargo.toml",
     "adapters/runtime/Cargo.toml",
 ];
 const DEPENDENCIES: &str = "\n[dependencies]\n";

@@ -20,8 +20,9 @@ use std::{
     collections::BTreeMap,
     error::Error as StdError,
     sync::{Arc, Mutex},
-    time::{Duration, Instant},
+    time::Duration,
 };
+use tokio::time::Instant;
 
 /// Maximum size of a buffered response body. etcd limits objects to 1.5 MiB, and lists are streamed
 /// item by item.

@@ -10,6 +10,7 @@ use evenkeel_testing::{Failure, Fault, Pod, Simulation, Summary, seed, shared};
 use std::{
     cell::{Cell, RefCell},
     collections::{BTreeMap, BTreeSet},
+    env,
     error::Error,
     ops::Range,
     sync::Arc,
@@ -27,10 +28,30 @@ const MAX_AUTO: u64 = 3;
 const TICK: Duration = Duration::from_secs(2);
 const MAX_SILENT_TICKS: u32 = 4;
 
+/// Returns the cluster for one controller, given the simulated one.
+pub type Connect = fn(Arc<dyn Cluster>) -> Arc<dyn Cluster>;
+
+/// Checks the range of seeds in the environment variable, or a few, and panics at a failure.
+pub fn search(variable: &str, connect: Connect) {
+    let seeds = env::var(variable).unwrap_or_else(|_| "0..6".to_owned());
+    let (start, end) = seeds.split_once("..").expect("a range such as 0..100");
+    let seeds = start.parse().unwrap()..end.parse().unwrap();
+    let [first, summary] = check(Simulation::new(), connect, seeds).unwrap();
+    println!("{first:?}");
+    println!("{summary:?}");
+    if summary.seeds() >= 100 {
+        assert!(Fault::ALL.iter().all(|fault| summary.injected(*fault) > 0));
+    }
+}
+
 /// Checks the seeds, and returns the summaries of those without and with `Fault::LeaseLoss`.
-pub fn check(base: Simulation, seeds: Range<u64>) -> std::result::Result<[Summary; 2], Failure> {
+pub fn check(
+    base: Simulation,
+    connect: Connect,
+    seeds: Range<u64>,
+) -> std::result::Result<[Summary; 2], Failure> {
     let simulation = base
-        .driver(driver)
+        .driver(move |cluster| driver(move || connect(cluster.clone())))
         .worker(worker)
         .fault_period(Duration::from_secs(150))
         .max_latency(Duration::from_millis(512))
@@ -93,7 +114,7 @@ async fn worker(pod: Pod) {
     }
 }
 
-async fn driver(cluster: Arc<dyn Cluster>) -> Result {
+async fn driver(connect: impl Fn() -> Arc<dyn Cluster>) -> Result {
     let mut rng = fastrand::Rng::with_seed(seed());
     let mut steps = [
         Step::Scale(rng.u64(2..=3)),
@@ -105,7 +126,7 @@ async fn driver(cluster: Arc<dyn Cluster>) -> Result {
         },
     ];
     rng.shuffle(&mut steps);
-    let mut engine = Engine::start(cluster)?;
+    let mut engine = Engine::start(connect())?;
     let database = engine.database.clone();
     if database.steps_done.get() < steps.len() {
         engine.check_restored_target().await;
@@ -114,7 +135,7 @@ async fn driver(cluster: Arc<dyn Cluster>) -> Result {
         match step {
             Step::Scale(target) => engine.scale(target).await?,
             Step::Work(tasks) => engine.work(tasks).await?,
-            Step::Handover => engine = engine.hand_over().await?,
+            Step::Handover => engine = engine.hand_over(connect()).await?,
             Step::Disconnect { reconnects } => engine.disconnect(reconnects).await?,
         }
         database.steps_done.set(database.steps_done.get() + 1);
@@ -346,8 +367,8 @@ impl Engine {
     }
 
     /// The invariant S1 fails if both controllers write.
-    async fn hand_over(mut self) -> Result<Self> {
-        let mut next = Self::start(self.cluster.clone())?;
+    async fn hand_over(mut self, cluster: Arc<dyn Cluster>) -> Result<Self> {
+        let mut next = Self::start(cluster)?;
         self.tick().await;
         self.fleet.handle.scale(AUTO, 1)?;
         self.tick().await;

@@ -7,18 +7,7 @@
 
 mod engine;
 
-use evenkeel_testing::{Fault, Simulation};
-use std::env;
-
 #[test]
 fn runtime_breaks_no_invariant() {
-    let seeds = env::var("RUNTIME_SEEDS").unwrap_or_else(|_| "0..6".to_owned());
-    let (start, end) = seeds.split_once("..").expect("a range such as 0..100");
-    let seeds = start.parse().unwrap()..end.parse().unwrap();
-    let [first, summary] = engine::check(Simulation::new(), seeds).unwrap();
-    println!("{first:?}");
-    println!("{summary:?}");
-    if summary.seeds() >= 100 {
-        assert!(Fault::ALL.iter().all(|fault| summary.injected(*fault) > 0));
-    }
+    engine::search("RUNTIME_SEEDS", |cluster| cluster);
 }
