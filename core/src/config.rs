@@ -203,7 +203,7 @@ pub struct ScaleDownConfig {
     /// engine (SHRINK-1).
     pub pending_protection: Span,
     /// Whether busy executors get the annotations that stop cluster autoscalers from removing their
-    /// nodes (SPOT). The shell sets the annotations.
+    /// nodes (SPOT). The runtime sets the annotations.
     #[serde(default)]
     pub protect_busy: bool,
     /// Maximum duration of a drain (SHRINK-2). [`Span::NEVER`] means no limit. With the default,

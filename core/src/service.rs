@@ -41,7 +41,7 @@ pub struct Service {
     pub min_ready: Span,
     /// Whether new workers must report to be available, once any worker has reported.
     pub wait_for_reports: bool,
-    /// Whether new pods restart their containers. The shell sets their restart policy.
+    /// Whether new pods restart their containers. The runtime sets their restart policy.
     pub restart_containers: bool,
     /// The hash of the last template that worked. Until a rollout has finished, it replaces the
     /// lost workers that the rollout still relies on.

@@ -194,8 +194,7 @@ fn lease_is_renewed_every_third_of_its_duration() {
     assert_eq!(at.since(harness.now), Span::seconds(3));
 }
 
-/// LIVE-1 regression test: the next renewal was scheduled a third of the duration after a slow
-/// response, by which time the lease had expired.
+/// LIVE-1: a third of the lease's duration after a slow response is too late for the next renewal.
 #[test]
 fn slow_renewal_response_does_not_let_lease_expire() {
     let mut harness = with_expiring_lease();

@@ -139,8 +139,8 @@ fn forbidden_claim_delete_is_a_finding_until_it_succeeds() {
     assert!(has_notice(&harness.outputs, Notice::Cleared(refused)));
 }
 
-/// CLAIM, LIVE-4 regression test: a finalizer keeps a claim for a while after its delete, so the
-/// next list still shows it. The shutdown used to wait for a list without it.
+/// CLAIM, LIVE-4: a finalizer keeps a claim for a while after its delete, so the next list still
+/// shows it.
 #[test]
 fn shutdown_does_not_wait_for_terminating_claims() {
     let mut harness = Harness::with_config(enable_claims, 1, Vec::new());
@@ -390,8 +390,7 @@ fn unscheduled_outdated_executor_is_replaced_and_ends_its_probe() {
     }
 }
 
-/// END-3, SHRINK-2 regression test: for a registered executor that was both draining and missing,
-/// only the first deadline was handled.
+/// END-3, SHRINK-2: a registered executor that is both draining and missing has two deadlines.
 #[test]
 fn simultaneous_deadlines_are_both_handled() {
     let mut harness = Harness::start(1, Vec::new());
@@ -402,8 +401,7 @@ fn simultaneous_deadlines_are_both_handled() {
     assert_eq!(harness.deletes().len(), 1);
 }
 
-/// LIVE-2 regression test: a checkpoint that another driver saved while it was leader was mistaken
-/// for this driver's own earlier state.
+/// LIVE-2: a checkpoint that another leader has saved is not this driver's own earlier state.
 #[test]
 fn reacquiring_lease_restores_latest_checkpoint() {
     let track_usage = |config: &mut Config| config.costs.max_time = Some(Span::seconds(3600));
@@ -462,8 +460,7 @@ fn reacquiring_lease_restores_latest_checkpoint() {
     assert!(!resumed.halted && resumed.failures.is_empty() && resumed.backoffs.is_empty());
 }
 
-/// FAIL-2 regression test: the probe had already registered and got no further events, so its group
-/// stayed in backoff.
+/// FAIL-2: a probe that has already registered gets no further event that could end the backoff.
 #[test]
 fn healthy_probe_ends_restored_backoff() {
     let mut harness = Harness::with_config(|_| (), 1, vec![pod(OLD, 5, Phase::Running)]);
@@ -501,8 +498,7 @@ fn failed_initial_list_is_retried() {
     assert_eq!(wake, Some(Time(1000)));
 }
 
-/// LIVE-4 regression test: the shutdown finished immediately, leaving an earlier incarnation's
-/// executors behind.
+/// LIVE-4: a shutdown without the lease would leave an earlier incarnation's executors behind.
 #[test]
 fn shutdown_waits_for_the_lease() {
     let mut harness = Harness::before_lease(|_| (), 1);
@@ -514,7 +510,7 @@ fn shutdown_waits_for_the_lease() {
     assert_eq!(harness.deletes().len(), 1);
 }
 
-/// Regression test: the next incarnation number and the age of a failure overflowed.
+/// Neither the next incarnation number nor the age of a failure may overflow.
 #[test]
 fn maximum_incarnation_and_time_do_not_panic() {
     let mut harness = Harness::before_lease(|_| (), 1);

@@ -45,8 +45,6 @@ struct Help {
     usage: String,
     /// The title and the body of each list of commands, arguments or options.
     sections: Vec<(String, String)>,
-    /// The examples, notes and exit statuses.
-    epilogue: String,
 }
 
 impl Help {
@@ -59,7 +57,7 @@ impl Help {
         assert_eq!(status, 0, "{errors}");
         let (about, rest) = text.split_once("\n\nUsage: ").expect("a usage line");
         let (usage, rest) = rest.split_once("\n\n").expect("a list of options");
-        let (lists, epilogue) = rest.split_at(rest.find("Examples:\n").unwrap_or(rest.len()));
+        let lists = &rest[..rest.find("Examples:\n").unwrap_or(rest.len())];
         let mut sections: Vec<(String, String)> = Vec::new();
         for line in lists.lines().filter(|line| !line.trim().is_empty()) {
             if line.starts_with(' ') {
@@ -75,7 +73,6 @@ impl Help {
             about: cell(about),
             usage: usage.to_owned(),
             sections,
-            epilogue: epilogue.trim_end().to_owned(),
         }
     }
 
@@ -85,8 +82,8 @@ impl Help {
     }
 }
 
-/// Renders a list of arguments or options as a table, which is empty if it has only `--help`.
-fn option_table(title: &str, body: &str) -> String {
+/// Returns the name and the description of each argument or option in a section, except `--help`.
+fn options(body: &str) -> Vec<(&str, String)> {
     const DESCRIPTION_INDENT: &str = "          ";
     let mut rows: Vec<(&str, String)> = Vec::new();
     for line in body.lines() {
@@ -104,49 +101,44 @@ fn option_table(title: &str, body: &str) -> String {
         };
     }
     rows.retain(|(name, _)| *name != "-h, --help");
-    if rows.is_empty() {
-        return String::new();
+    rows
+}
+
+/// Reads the help of each subcommand.
+fn subcommands(main: &Help) -> Vec<Help> {
+    let lines = main.section("Commands").lines();
+    let names = lines.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+    names
+        .filter(|name| !matches!(*name, "" | "help"))
+        .map(|name| Help::read(Some(name)))
+        .collect()
+}
+
+#[test]
+fn every_command_describes_its_options() {
+    let main = Help::read(None);
+    for help in subcommands(&main) {
+        assert_eq!(help.section(LOGGING), main.section(LOGGING));
+        for (_, body) in &help.sections {
+            for (name, description) in options(body) {
+                let usage = &help.usage;
+                assert!(!description.is_empty(), "{usage}: {name}");
+            }
+        }
     }
-    let mut table = format!("\n| {title} | Description |\n| --- | --- |\n");
-    for (name, description) in rows {
-        assert!(!description.is_empty(), "{name} has no description");
-        let lines: Vec<String> = description.lines().map(cell).collect();
-        let name = cell(&format!("`{name}`"));
-        let _ = writeln!(table, "| {name} | {} |", lines.join("<br>"));
-    }
-    table
 }
 
 #[test]
 fn commands_page_is_up_to_date() {
-    let main = Help::read(None);
-    let lines = main.section("Commands").lines();
-    let names = lines.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
-    let commands: Vec<(&str, Help)> = names
-        .filter(|name| !matches!(*name, "" | "help"))
-        .map(|name| (name, Help::read(Some(name))))
-        .collect();
-
     let mut page = "\n| Command | Description |\n| --- | --- |\n".to_owned();
-    for (name, help) in &commands {
-        let _ = writeln!(page, "| [`{name}`](#evenkeel-{name}) | {} |", help.about);
+    for help in subcommands(&Help::read(None)) {
+        let usage = help.usage.replace(" [OPTIONS]", "");
+        let _ = writeln!(page, "| `{usage}` | {} |", help.about);
     }
-    page += "\n## Global options\n";
-    page += &option_table("Options without a command", main.section("Options"));
-    page += &option_table("Options of every command", main.section(LOGGING));
-    for (name, help) in &commands {
-        let _ = write!(
-            page,
-            "\n## evenkeel {name}\n\n{}.\n\n```text\nUsage: {}\n```\n",
-            help.about, help.usage
-        );
-        assert_eq!(help.section(LOGGING), main.section(LOGGING), "{name}");
-        for (title, body) in help.sections.iter().filter(|(title, _)| title != LOGGING) {
-            page += &option_table(title, body);
-        }
-        if !help.epilogue.is_empty() {
-            let _ = write!(page, "\n```text\n{}\n```\n", help.epilogue);
-        }
+    page += "\n## The options of `evenkeel run`\n\n| Option | Description |\n| --- | --- |\n";
+    for (name, description) in options(Help::read(Some("run")).section("Options")) {
+        let lines: Vec<String> = description.lines().map(cell).collect();
+        let _ = writeln!(page, "| `{name}` | {} |", lines.join("<br>"));
     }
     check_page("commands.md", &page);
 }

@@ -1,8 +1,8 @@
-//! `evenkeel import-spark`, and docs/reference/from-spark.md, whose table it prints.
+//! `evenkeel import-spark`.
 
 use crate::kit::{assert_contains, file, run_with_input};
 use serde_json::Value;
-use std::{fs, path::Path};
+use std::fs;
 
 const CONF: &str = r#"# A job that was tuned for a while.
 spark.master                          k8s://https://10.0.0.1:6443
@@ -356,28 +356,11 @@ spark.executorEnv.LEVEL debug
 }
 
 #[test]
-fn the_page_has_each_key_that_changes_or_is_lost() {
-    let path = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../../docs/reference/from-spark.md"
-    );
-    let page = fs::read_to_string(Path::new(path)).expect("the page");
-    let (_, table, _) = run_with_input(&["import-spark", "--keys"], "");
-    let rows = |text: &str| -> Vec<String> {
-        let rows = text.lines().filter(|line| line.starts_with("| `spark."));
-        rows.map(str::to_owned).collect()
-    };
-    let is_documented = |row: &String| {
-        let same = row.ends_with("|  |") || row.ends_with("as in Spark |");
-        !same && !row.contains("| not needed |")
-    };
-    let expected_rows: Vec<String> = rows(&table).into_iter().filter(is_documented).collect();
-    let command = "import-spark --keys | grep '^| .spark' | grep -v '| not needed |\\||  |$\\|as in Spark |$'";
-    assert!(
-        !expected_rows.is_empty() && rows(&page) == expected_rows,
-        "the table in docs/reference/from-spark.md is out of date; compare it with:\n  cargo run -p \
-         evenkeel-cli -- {command}"
-    );
+fn keys_are_listed_with_their_equivalents() {
+    let (status, table, _) = run_with_input(&["import-spark", "--keys"], "");
+    assert_eq!(status, 0);
+    assert_contains(&table, "| `spark.app.name` | `fleet` |");
+    assert_contains(&table, "| `spark.kubernetes.kerberos.*` | none |");
 }
 
 #[test]

@@ -138,7 +138,7 @@ impl State {
     /// Appends the faults that can occur in this state to `all`.
     fn add_faults(&self, has_immediate: bool, all: &mut Vec<Choice>) {
         let network = &self.network;
-        // The shell responds to every action promptly, so time cannot advance while a response is
+        // The runtime responds to every action promptly, so time cannot advance while a response is
         // outstanding.
         let response_outstanding =
             !network.responses.is_empty() || network.awaited().next().is_some();

@@ -50,7 +50,7 @@ pub enum Fact<'a> {
         /// State of the controller after the input.
         controller: &'a evenkeel::core::Controller,
     },
-    /// The shell sends the API request for an action.
+    /// The runtime sends the API request for an action.
     RequestSent {
         /// Number of the sending process.
         process: u32,

@@ -233,7 +233,7 @@ impl Simulation {
             );
         }
         let (request_delay, _) = self.delays(fault);
-        // The shell always reports an outcome by the request timeout, even if that outcome is
+        // The runtime always reports an outcome by the request timeout, even if that outcome is
         // `Unclear`.
         let timeout = self.setup.config.growing.request_timeout;
         let timed_out = request_delay >= timeout;

@@ -1,5 +1,5 @@
 scenario: an image pull is recognized even if only the cluster's Events report it
-about: GROW-6; the shell tells it by the metric `pulling`
+about: GROW-6; the runtime reports the pull in the metric `pulling`
 config: {start_timeout: 10m, image_pull_timeout: 1h, max_failures: 100, backoff_after: 100}
 groups: {default: {target: 1}}
 steps:

@@ -1,5 +1,5 @@
 scenario: exceeding its own disk limit gives an executor's successors more disk, up to the max, but an eviction by the node does not
-about: MORE, END-4; the shell tells by the metric `cluster/disk_limit` which one that was
+about: MORE, END-4; the runtime reports the exceeded limit in the metric `cluster/disk_limit`
 config: {max_failures: 100}
 groups: {default: {target: 1, more_disk: {factor: 1.5, max: 8Gi}}}
 steps:

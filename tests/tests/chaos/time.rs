@@ -15,7 +15,7 @@ use std::{collections::BTreeSet, path::PathBuf, time::Duration};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The shell's monotonic clock jumps by an hour, so all deadlines expire at once, including the
+/// The runtime's monotonic clock jumps by an hour, so all deadlines expire at once, including the
 /// lease's.
 pub async fn clock_jumps(env: &mut TestEnv) {
     let fleet = env.fleet("jumps").await;

@@ -1,5 +1,4 @@
-//! The table that defines how each Spark key is imported. docs/reference/from-spark.md shows the rows that
-//! differ from Spark or are not carried over.
+//! The table that defines how each Spark key is imported, which `import-spark --keys` prints.
 
 use std::{fmt::Write, sync::LazyLock};
 

@@ -1,4 +1,4 @@
-//! The shell's copy of the desired state, kept so that the engine can update part of it. The
+//! The runtime's copy of the desired state, kept so that the engine can update part of it. The
 //! controller receives each change later, on another thread, so a template is stored here before
 //! any change that refers to it is sent.
 

@@ -1,4 +1,4 @@
-//! The shell's monotonic clock, measured from the controller's start. It uses tokio's clock, so
+//! The runtime's monotonic clock, measured from the controller's start. It uses tokio's clock, so
 //! that tests can pause it, and adds the time that the machine spent suspended, which tokio's clock
 //! omits.
 

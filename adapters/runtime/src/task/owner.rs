@@ -2,8 +2,8 @@
 //! example by deleting a Deployment and applying it again. It then has a new UID, and the garbage
 //! collector deletes every object that references the old one.
 //!
-//! Pods and claims can also lose their reference, for example in a restore from a backup. The shell
-//! then re-reads the owner and adds it again.
+//! Pods and claims can also lose their reference, for example in a restore from a backup. The
+//! runtime then re-reads the owner and adds it again.
 
 use crate::{
     diagnostic::Diagnostic,

@@ -1,4 +1,4 @@
-//! POOL: exempts hired executors from the failure rules. The shell's pool implements the rest.
+//! POOL: exempts hired executors from the failure rules. The runtime's pool implements the rest.
 
 use crate::snapshot::{Executor, Reducer, Scope};
 

@@ -1,4 +1,4 @@
-//! SPOT: drains or deletes an executor that is about to be lost. The shell implements
+//! SPOT: drains or deletes an executor that is about to be lost. The runtime implements
 //! `protect_busy`.
 
 use crate::{

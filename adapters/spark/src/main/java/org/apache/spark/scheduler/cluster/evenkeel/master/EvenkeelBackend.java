@@ -77,7 +77,7 @@ public final class EvenkeelBackend extends CoarseGrainedSchedulerBackend {
   @Override
   public void start() {
     super.start();
-    // Unlike the allocator, a master accepts unknown settings, as version 0.1.0 did.
+    // Unlike the allocator, a master only warns about unknown settings.
     Settings.unknown(conf()).forEach(key -> LOG.warn("Ignoring the unknown setting {}", key));
     MigrationGuards.install(conf());
     Rollbacks.install(this);
