@@ -92,6 +92,46 @@ impl Config {
     pub fn uses_claims(&self) -> bool {
         self.every_group().any(|group| group.claims.is_some())
     }
+
+    /// Returns whether giving `group` this config may affect the other groups, because it is the
+    /// first or the last with a setting that the rules look for in [every group](Self::every_group).
+    pub(crate) fn affects_other_groups(&self, group: &Group, config: &GroupConfig) -> bool {
+        let settings: [fn(&GroupConfig) -> bool; 5] = [
+            |it| it.claims.is_some(),
+            |it| it.consolidate,
+            |it| it.fallbacks_urgent_after.is_some(),
+            |it| it.more_memory.is_some(),
+            |it| it.more_memory_for_all,
+        ];
+        let before = self.group(group);
+        let is_only_one = |has: &fn(&GroupConfig) -> bool| {
+            let mut others = self.groups.iter().filter(|(name, _)| *name != group);
+            !has(&self.other_groups) && !others.any(|(_, it)| has(it))
+        };
+        let mut changed = settings.iter().filter(|has| has(before) != has(config));
+        changed.any(is_only_one) || before.is_service() || config.is_service()
+    }
+
+    /// Returns a copy in which only `groups` have a config of their own.
+    pub(crate) fn with_groups(&self, groups: BTreeMap<Group, GroupConfig>) -> Self {
+        Self {
+            seeing: self.seeing.clone(),
+            growing: self.growing.clone(),
+            shrinking: self.shrinking.clone(),
+            ending: self.ending.clone(),
+            failing: self.failing.clone(),
+            living: self.living.clone(),
+            other_groups: self.other_groups.clone(),
+            groups,
+            ..*self
+        }
+    }
+}
+
+impl GroupConfig {
+    fn is_service(&self) -> bool {
+        (self.self_reporting.as_ref()).is_some_and(|it| it.service.is_some())
+    }
 }
 
 /// Whether executors register with an engine.

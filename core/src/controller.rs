@@ -65,8 +65,6 @@ struct Cache {
     agenda: Agenda,
     /// The groups that keep the fleet from being at its target.
     unconverged: OrdSet<Group>,
-    /// Whether every plan visits all groups.
-    is_disabled: bool,
     /// Number of groups that the plans have visited so far.
     visits: u64,
 }
@@ -135,7 +133,7 @@ impl Controller {
             }
             self.issue(at, next.plan);
         };
-        self.snapshot.lookup.unplanned = (!self.cache.is_disabled).then(BTreeSet::new);
+        self.snapshot.lookup.unplanned = (!self.snapshot.lookup.is_bypassed).then(BTreeSet::new);
         self.run_lease(at);
         self.run_shutdown(at);
         self.run_list_watch(at);
@@ -208,10 +206,11 @@ impl Controller {
         &self.status
     }
 
-    /// Makes every plan visit all groups. Tests compare such a controller with a normal one.
+    /// Makes every plan visit all groups and workers. Tests compare such a controller with a normal one.
     #[doc(hidden)]
     pub fn visit_all_groups(&mut self) {
-        (self.cache.is_disabled, self.snapshot.lookup.unplanned) = (true, None);
+        let lookup = &mut self.snapshot.lookup;
+        (lookup.is_bypassed, lookup.unplanned) = (true, None);
     }
 
     /// Returns how many groups the plans have visited so far. Tests count the work by it.
@@ -279,7 +278,7 @@ impl Controller {
     fn emit_status(&mut self, mut plan: Plan, visited: Option<BTreeSet<Group>>) {
         let visited = visited.unwrap_or_else(|| {
             let groups = self.status.groups.keys().chain(plan.groups.keys());
-            groups.cloned().collect()
+            groups.chain(self.queued.keys()).cloned().collect()
         });
         let (mut groups, mut has_changed, mut must_emit) =
             (self.status.groups.clone(), false, false);
@@ -289,6 +288,14 @@ impl Controller {
                 .as_ref()
                 .is_some_and(|it| !self.has_converged(&group, it));
             set_membership(&mut self.cache.unconverged, group.clone(), is_unconverged);
+            // Consumers read [`Snapshot::queued`] on each status, so its changes emit one too.
+            let queued = self.snapshot.groups.get(&group).map(|it| it.tally.queued);
+            let queued = queued.filter(|count| *count > 0).map(u64::from);
+            must_emit |= queued
+                != match queued {
+                    Some(count) => self.queued.insert(group.clone(), count),
+                    None => self.queued.remove(&group),
+                };
             if before != now.as_ref() {
                 let both = before.zip(now.as_ref());
                 must_emit |= !both.is_some_and(|(before, now)| before.eq_ignoring_reasons(now));
@@ -307,14 +314,7 @@ impl Controller {
         };
         must_emit |=
             status.at_target != self.status.at_target || status.findings != self.status.findings;
-        // Also emit a status when only the queued counts change, because consumers read
-        // [`Snapshot::queued`] on each status.
-        let known = self.queued.iter().map(|(group, count)| (group, *count));
-        if must_emit || !self.snapshot.queued().eq(known) {
-            let queued = self.snapshot.queued();
-            self.queued = queued
-                .map(|(group, count)| (group.clone(), count))
-                .collect();
+        if must_emit {
             self.status = Arc::new(status);
             self.outputs.push_back(Output::Status(self.status.clone()));
         } else if has_changed {
@@ -342,16 +342,31 @@ impl Controller {
         if groups.is_empty() {
             return;
         }
-        // A new group usually has the config that applied to its name before. A halt is the
-        // exception, because any change of the config may lift it.
-        let is_unchanged = |(group, config): (&Group, _)| self.config.group(group) == config;
-        if groups.iter().all(is_unchanged) && !self.snapshot.is_halted() {
-            self.config.groups.extend(groups.clone());
-            return self.snapshot.forget_gone_groups(&self.config);
+        let mut changed = (groups.iter()).filter(|(group, it)| self.config.group(group) != *it);
+        let is_local = match (changed.next(), changed.next()) {
+            (Some((group, config)), None) => !self.config.affects_other_groups(group, config),
+            (first, _) => first.is_none(),
+        };
+        // Any change of the config may lift a halt.
+        if !is_local || self.snapshot.is_halted() {
+            let mut config = self.config.clone();
+            config.groups.extend(groups.clone());
+            return self.reconfigure(config);
         }
-        let mut config = self.config.clone();
-        config.groups.extend(groups.clone());
-        self.reconfigure(config);
+        self.snapshot.forget_gone_groups(&self.config);
+        self.snapshot.refresh_lookup(&self.config);
+        for (group, config) in groups {
+            let before = self.config.group(group).clone();
+            // An engine may add a group for each job, and their default configs must not pile up.
+            if before == *config && config.self_reporting.is_none() {
+                continue;
+            }
+            self.config.groups.insert(group.clone(), config.clone());
+            if before != *config {
+                let before = self.config.with_groups([(group.clone(), before)].into());
+                self.snapshot.reconfigure_only(&before, &self.config);
+            }
+        }
     }
 
     /// Replaces the whole config, except for the settings that are fixed for a controller's

@@ -5,7 +5,9 @@ use crate::harness::{FLEET, done, edited, lease_held, pod};
 use evenkeel_core::{
     ActionId, Config, Controller, ExecutorId, Group, Input, Output, RequestId, Revision, Span,
     Time,
-    config::{DeleteBudget, EngineMode, Fallback, GangSize, Ramp, SelfReporting, Shrink},
+    config::{
+        DeleteBudget, EngineMode, Fallback, GangSize, GroupConfig, Ramp, SelfReporting, Shrink,
+    },
     defaults,
     input::{DesiredChange, DesiredGroup, EngineReport, Failure, Phase},
     observed::{Listing, Outcome, PodView, Refusal, Report, WatchEvent, WorkReport},
@@ -42,6 +44,14 @@ fn spec(target: u64, template: u64) -> DesiredGroup {
         maximum: None,
         template,
     }
+}
+
+fn service(mut group: GroupConfig, max_draining: u32) -> GroupConfig {
+    let mut service = Service::default();
+    service.max_draining = Amount::Count(max_draining);
+    let reporting = SelfReporting::new(Span::seconds(60), None);
+    group.self_reporting.insert(reporting).service = Some(service);
+    group
 }
 
 impl World {
@@ -100,6 +110,23 @@ impl World {
         self.send(Input::Desired(change));
     }
 
+    /// Sets one group's config. The reference gets it as part of the whole config.
+    fn configure(&mut self, group: Group, config: GroupConfig) {
+        if let Some(reference) = &mut self.reference {
+            let mut whole = reference.config().clone();
+            whole.groups.insert(group.clone(), config.clone());
+            reference.reconfigure(whole);
+        }
+        self.controller.configure(&[(group, config)].into());
+        self.send(Input::Wake);
+    }
+
+    fn report(&mut self, id: ExecutorId, state: WorkState) {
+        self.send(EngineReport::Registered(id).into());
+        let report = WorkReport::new(id, state, None);
+        self.send(Input::Report(Report::Work(report)));
+    }
+
     fn next_revision(&mut self) -> Revision {
         self.revision += 1;
         Revision::new(self.revision).expect("the revision should be non-zero")
@@ -117,6 +144,8 @@ impl World {
         let labels = old.labels.clone();
         let view = edited(pod(id, self.next_revision().get(), phase), |view| {
             view.labels = labels;
+            // The nodes get unequal numbers of pods.
+            view.node = Some(format!("node-{}", id.sequence.pow(2) % 11).into());
             view.node.take_if(|_| phase == Phase::Pending);
         });
         self.pods.insert(id, view.clone());
@@ -195,36 +224,37 @@ impl Random {
         }
         config.shrinking.max_deletes = self.one_in(5).then_some(DeleteBudget { size, every });
         config.costs.max_idle = self.one_in(8).then_some(every);
+        config.costs.max_cost = self.one_in(4).then(|| self.up_to(500_000));
         config.failing.healthy_after = Span::seconds(1);
         for name in (0..groups).map(group) {
-            let mut group = defaults::group();
-            group.roll.at_once = 1 + self.below(3) as u32;
-            group.roll.max_unavailable = self.below(3) as u32 / 2;
-            let later = Span::seconds(2 + self.up_to(20));
-            match self.below(16) {
-                0 => group.max_pending = Some(1),
-                1 => group.roll.every = Some(later),
-                2 | 3 => group.shrink = Shrink::Idle { timeout: later },
-                4 => {
-                    let (executors, within) = (2, later);
-                    group.minimum = Some(GangSize { executors, within });
-                }
-                5 => {
-                    let (template, after) = (99, later);
-                    group.fallbacks = vec![Fallback { template, after }];
-                }
-                6 | 7 => {
-                    let mut service = Service::default();
-                    service.max_draining = Amount::Count(1);
-                    let reporting = SelfReporting::new(Span::seconds(60), None);
-                    group.self_reporting.insert(reporting).service = Some(service);
-                }
-                8 => group.consolidate = self.one_in(4),
-                _ => {}
-            }
-            config.groups.insert(name, group);
+            config.groups.insert(name, self.group_config());
         }
         config
+    }
+
+    fn group_config(&mut self) -> GroupConfig {
+        let mut group = defaults::group();
+        group.roll.at_once = 1 + self.below(3) as u32;
+        group.roll.max_unavailable = self.below(3) as u32 / 2;
+        group.price = self.one_in(3).then(|| self.up_to(5_000_000));
+        let later = Span::seconds(2 + self.up_to(20));
+        match self.below(16) {
+            0 => group.max_pending = Some(1),
+            1 => group.roll.every = Some(later),
+            2 | 3 => group.shrink = Shrink::Idle { timeout: later },
+            4 => {
+                let (executors, within) = (2, later);
+                group.minimum = Some(GangSize { executors, within });
+            }
+            5 => {
+                let (template, after) = (99, later);
+                group.fallbacks = vec![Fallback { template, after }];
+            }
+            6 | 7 => group = service(group, 1),
+            8 => group.consolidate = self.one_in(4),
+            _ => {}
+        }
+        group
     }
 
     fn step(&mut self, world: &mut World, groups: usize, has_refusals: bool) {
@@ -246,11 +276,7 @@ impl Random {
             }
             25..45 => world.set_phase(id, Phase::Running),
             45..55 if world.pods.get(&id).is_some_and(|it| it.ready) => {
-                let state = WorkState::ALL[self.below(2)];
-                world.send(EngineReport::Registered(id).into());
-                world.send(Input::Report(Report::Work(WorkReport::new(
-                    id, state, None,
-                ))));
+                world.report(id, WorkState::ALL[self.below(2)]);
             }
             55..61 => world.send(
                 EngineReport::Idle {
@@ -268,6 +294,7 @@ impl Random {
             }
             82 => world.change(|change| change.remove.extend([name])),
             83 => world.change(|change| change.suspend = Some(self.one_in(5))),
+            85 | 86 => world.configure(name, self.group_config()),
             84 => world.change(|change| change.resume_after_halt = true),
             _ => {
                 world.now.0 += self.up_to(1500);
@@ -296,10 +323,35 @@ proptest! {
         let controller = &world.controller;
         assert_eq!(controller.snapshot().check_indices(controller.config()), Ok(()));
     }
+
+    #[test]
+    fn shortlist_of_outdated_workers_changes_no_decision(seed in any::<[u8; 32]>()) {
+        let mut random = Random(TestRng::from_seed(RngAlgorithm::ChaCha, &seed));
+        let (mut config, target) = (defaults::config(), 10 + random.up_to(50));
+        let workers = service(defaults::group(), 1 + random.below(4) as u32);
+        config.groups.insert(group(0), workers);
+        let mut world = World::start(config, [target].into_iter(), true);
+        world.settle();
+        for id in Vec::from_iter(world.pods.keys().copied()) {
+            world.report(id, WorkState::ALL[random.below(2)]);
+        }
+        world.change(|change| change.groups = [(group(0), spec(target, 8))].into());
+        for _ in 0..400 {
+            let nth = random.below(world.pods.len());
+            let id = *world.pods.keys().nth(nth).expect("the group has pods");
+            world.report(id, WorkState::ALL[random.below(3)]);
+            if random.one_in(4) {
+                world.settle();
+            }
+        }
+        let controller = &world.controller;
+        assert!(controller.status().groups[&group(0)].outdated < target);
+        assert_eq!(controller.snapshot().check_indices(controller.config()), Ok(()));
+    }
 }
 
 /// Returns how many groups are visited to start `groups` groups of two, and then to replace a failed
-/// executor and add a group while another group waits for a drain.
+/// executor, add a group and change a group's config while another group waits for a drain.
 fn count_visits(groups: usize) -> [u64; 2] {
     let mut config = defaults::config();
     config.growing.max_in_flight = 8;
@@ -314,7 +366,10 @@ fn count_visits(groups: usize) -> [u64; 2] {
     world.settle();
     assert_eq!(world.controller.status().groups[&group(0)].serving, 2);
     let added = group(groups);
-    (world.controller).configure(&BTreeMap::from([(added.clone(), defaults::group())]));
+    let mut config = defaults::group();
+    config.price = Some(1);
+    world.configure(added.clone(), config.clone());
+    world.configure(group(1), config);
     world.change(|change| change.groups = BTreeMap::from([(added, spec(1, 7))]));
     world.settle();
     [to_start, world.controller.visited_groups() - before]

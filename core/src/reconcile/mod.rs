@@ -111,11 +111,7 @@ impl Desired {
 /// `Plan::wake` does not include the lease's expiry, which the controller tracks separately.
 #[must_use]
 pub fn reconcile(snapshot: &Snapshot, desired: &Desired, config: &Config) -> Plan {
-    if !snapshot.lookup.is_built {
-        let mut indexed = snapshot.clone();
-        indexed.refresh_lookup(config);
-        return reconcile(&indexed, desired, config);
-    }
+    let snapshot = &*snapshot.indexed(config);
     let groups = all_groups(snapshot, desired);
     let summaries = summarize_groups(snapshot, desired, config, &groups);
     let mut planner = Planner::new(snapshot, desired, config).run(&groups, &summaries);

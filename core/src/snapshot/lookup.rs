@@ -6,11 +6,11 @@
 use super::{Executor, FleetState, GroupState, Records, Snapshot, Tally, set_membership};
 use crate::{
     config::Config,
-    rules::{gang::Gang, roll::index::RollIndex, service::index::ServiceIndex},
+    rules::{cost::UsageLine, gang::Gang, roll::index::RollIndex, service::index::ServiceIndex},
     types::{ExecutorId, Group},
 };
 use im::OrdSet;
-use std::{collections::BTreeSet, mem};
+use std::{borrow::Cow, collections::BTreeSet, mem};
 
 /// A property by which groups are indexed.
 #[derive(Clone, Copy)]
@@ -29,6 +29,8 @@ pub(crate) enum GroupSet {
     OnFallback,
     /// SHRINK-4: nothing but the group's state remains.
     Gone,
+    /// LIVE-2: the group may have state that a checkpoint saves.
+    Saved,
     /// MORE: a memory size was given up.
     RefusedMemory,
 }
@@ -46,6 +48,7 @@ fn memberships(config: &Config, group: &Group, state: &GroupState) -> [bool; GRO
         state.gang != Gang::default() || minimum.is_some_and(|it| state.has_too_few(&it)),
         state.templates.in_use().is_some(),
         state.is_gone(),
+        state.may_have_checkpoint(),
         state.memory_sizes.refused.is_some(),
     ]
 }
@@ -55,8 +58,9 @@ fn memberships(config: &Config, group: &Group, state: &GroupState) -> [bool; GRO
 pub(crate) struct GroupLookup {
     /// All executors of the group. This set is never out of date.
     members: OrdSet<ExecutorId>,
-    /// What the group contributes to [`Lookup::total`] and [`Lookup::sets`].
+    /// What the group contributes to [`Lookup::total`], [`Lookup::usage`] and [`Lookup::sets`].
     tally: Tally,
+    usage: UsageLine,
     memberships: [bool; GROUP_SETS],
     pub rolls: RollIndex,
     pub service: ServiceIndex,
@@ -68,9 +72,13 @@ pub(crate) struct Lookup {
     pub groups: Records<Group, GroupLookup>,
     /// The sum of all groups' tallies.
     pub total: Tally,
+    /// COST: the sum of all groups' usage.
+    pub usage: UsageLine,
     sets: [OrdSet<Group>; GROUP_SETS],
     /// Whether the indices were built with the snapshot's config, which a stored snapshot lacks.
     pub is_built: bool,
+    /// Whether plans visit all groups and workers, so that tests can compare their decisions.
+    pub is_bypassed: bool,
     /// The executors that have changed since the last refresh.
     touched: Vec<(Group, ExecutorId)>,
     /// The groups whose state has changed since the rules last caught up with it.
@@ -103,16 +111,20 @@ impl Lookup {
     fn refresh_group(&mut self, config: &Config, group: &Group, state: Option<&GroupState>) {
         let tally = state.map(|state| state.tally).unwrap_or_default();
         let now = state.map_or([false; GROUP_SETS], |it| memberships(config, group, it));
-        let is_current = |it: &GroupLookup| it.tally == tally && it.memberships == now;
+        let usage = state.map(|it| UsageLine::of(config, group, it));
+        let usage = usage.unwrap_or_default();
+        let is_current =
+            |it: &GroupLookup| it.tally == tally && it.usage == usage && it.memberships == now;
         if !self.groups.matches(group, is_current) {
             let entry = self.groups.get_or_new(group);
             self.total.replace(&entry.tally, &tally);
+            self.usage.replace(&entry.usage, &usage);
             for ((set, was_in), is_in) in self.sets.iter_mut().zip(entry.memberships).zip(now) {
                 if was_in != is_in {
                     set_membership(set, group.clone(), is_in);
                 }
             }
-            (entry.tally, entry.memberships) = (tally, now);
+            (entry.tally, entry.usage, entry.memberships) = (tally, usage, now);
         }
         if state.is_none() && self.groups.matches(group, |it| it.members.is_empty()) {
             self.groups.remove(group);
@@ -123,7 +135,7 @@ impl Lookup {
     pub(super) fn has_same_indices(&self, other: &Self) -> bool {
         let is_used = |(_, it): &(&Group, &GroupLookup)| **it != GroupLookup::default();
         (self.groups.iter().filter(is_used)).eq(other.groups.iter().filter(is_used))
-            && (&self.total, &self.sets) == (&other.total, &other.sets)
+            && (&self.total, &self.usage, &self.sets) == (&other.total, &other.usage, &other.sets)
     }
 }
 
@@ -133,6 +145,7 @@ impl Snapshot {
         if !self.lookup.is_built {
             self.lookup = Lookup {
                 is_built: true,
+                is_bypassed: self.lookup.is_bypassed,
                 unplanned: self.lookup.unplanned.take(),
                 ..Lookup::default()
             };
@@ -165,6 +178,15 @@ impl Snapshot {
                 unplanned.insert(group);
             }
         }
+    }
+
+    /// Returns this snapshot, or a copy if its lookup has to be refreshed, as that of a stored one has.
+    pub(crate) fn indexed(&self, config: &Config) -> Cow<'_, Self> {
+        let mut snapshot = Cow::Borrowed(self);
+        if !self.lookup.is_built || self.groups.has_touched() {
+            snapshot.to_mut().refresh_lookup(config);
+        }
+        snapshot
     }
 
     /// Returns the groups in a set, ordered by name.

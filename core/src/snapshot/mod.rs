@@ -304,6 +304,19 @@ impl Snapshot {
             .map(|(id, executor)| (*id, ExecutorState { executor }))
     }
 
+    /// Returns the tracked executors of one group, ordered by ID. The cost does not depend on the
+    /// other groups.
+    pub fn executors_in<'a>(
+        &'a self,
+        group: &'a Group,
+    ) -> impl Iterator<Item = (ExecutorId, ExecutorState<'a>)> {
+        // A snapshot that was just deserialized has no lookup.
+        let all = (!self.lookup.is_built).then(|| self.executors.iter());
+        let scanned = all.into_iter().flatten();
+        let scanned = scanned.filter(move |(_, executor)| executor.group == *group);
+        (self.members(group).chain(scanned)).map(|(id, executor)| (*id, ExecutorState { executor }))
+    }
+
     /// Returns the executor with this ID, or `None` if it is unknown or no longer tracked.
     #[must_use]
     pub fn executor(&self, id: ExecutorId) -> Option<ExecutorState<'_>> {
@@ -421,7 +434,9 @@ impl Snapshot {
         scan.lookup.is_built = false;
         scan.refresh_lookup(config);
         let has_same_lookup = !self.lookup.is_built || scan.lookup.has_same_indices(&self.lookup);
-        match scan == *self && has_same_lookup {
+        let maxima = self.groups.values().map(GroupState::maximum);
+        let has_same_maximum = maxima.fold(0, u64::saturating_add) == self.groups.total_maximum();
+        match scan == *self && has_same_lookup && has_same_maximum {
             true => Ok(()),
             false => Err(format!("{self:?}\nbut a full scan gives {scan:?}")),
         }

@@ -3,7 +3,7 @@
 use super::GroupState;
 use crate::types::Group;
 use im::{OrdMap, ordmap::DiffItem};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use std::{ops::Deref, sync::Arc};
 
 /// An ordered map that stores each record in its own `Arc`. Retaining an old snapshot then costs
@@ -102,12 +102,29 @@ impl<K: Ord + Clone, V: Clone + Default> Records<K, V> {
 }
 
 /// The groups' records, with a list of those that were accessed for writing.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(transparent)]
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(from = "Records<Group, GroupState>")]
 pub(crate) struct GroupRecords {
     records: Records<Group, GroupState>,
-    #[serde(skip)]
     touched: Vec<Group>,
+    /// The sum of the groups' maxima, without that of the last touched group, which may still change.
+    other_maxima: u128,
+}
+
+impl From<Records<Group, GroupState>> for GroupRecords {
+    fn from(records: Records<Group, GroupState>) -> Self {
+        Self {
+            other_maxima: records.values().map(|it| u128::from(it.maximum())).sum(),
+            touched: Vec::new(),
+            records,
+        }
+    }
+}
+
+impl Serialize for GroupRecords {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.records.serialize(serializer)
+    }
 }
 
 impl PartialEq for GroupRecords {
@@ -128,17 +145,39 @@ impl GroupRecords {
     /// Lists a group as touched, and returns the records for writing.
     pub fn touch(&mut self, group: &Group) -> &mut Records<Group, GroupState> {
         if self.touched.last() != Some(group) {
-            self.touched.push(group.clone());
+            self.change_touched(|touched| touched.push(group.clone()));
         }
         &mut self.records
     }
 
     pub fn touch_all(&mut self) {
-        self.touched.extend(self.records.keys().cloned());
+        let all = Vec::from_iter(self.records.keys().cloned());
+        self.change_touched(|touched| touched.extend(all));
     }
 
     pub fn take_touched(&mut self) -> Vec<Group> {
-        std::mem::take(&mut self.touched)
+        self.change_touched(std::mem::take)
+    }
+
+    pub fn has_touched(&self) -> bool {
+        !self.touched.is_empty()
+    }
+
+    fn change_touched<R>(&mut self, change: impl FnOnce(&mut Vec<Group>) -> R) -> R {
+        let total = self.other_maxima + self.last_maximum();
+        let result = change(&mut self.touched);
+        self.other_maxima = total - self.last_maximum();
+        result
+    }
+
+    fn last_maximum(&self) -> u128 {
+        let last = self.touched.last().and_then(|group| self.get(group));
+        last.map_or(0, GroupState::maximum).into()
+    }
+
+    /// FAIL-1: returns the sum of all groups' [maxima](GroupState::maximum).
+    pub fn total_maximum(&self) -> u64 {
+        u64::try_from(self.other_maxima + self.last_maximum()).unwrap_or(u64::MAX)
     }
 
     pub fn get_mut(&mut self, group: &Group) -> Option<&mut GroupState> {

@@ -272,7 +272,7 @@ impl Reducer<'_> {
         view: &PodView,
         source: ViewSource,
     ) {
-        if !self.config.uses_claims() {
+        if view.claims.is_empty() || !self.config.uses_claims() {
             return;
         }
         // The next plan detects claims that another executor has taken over. Only watch events

@@ -10,7 +10,10 @@ use crate::{
     types::{ExecutorId, Group, Moment, Span, Time},
 };
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    num::Wrapping,
+};
 
 /// Milliseconds per hour. Prices are per hour.
 const HOUR: u128 = 3_600_000;
@@ -24,6 +27,42 @@ pub(crate) struct UsageMeter {
     #[serde(rename = "part")]
     remainder: u64,
     at: Time,
+}
+
+/// The time and the exact cost of some groups, as linear functions of the clock. The values at time 0
+/// may be negative, so the arithmetic wraps.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct UsageLine {
+    at_zero: [Wrapping<u128>; 2],
+    /// The increase per millisecond.
+    rate: [Wrapping<u128>; 2],
+}
+
+impl UsageLine {
+    pub fn of(config: &Config, group: &str, state: &GroupState) -> Self {
+        let (used, billable) = (state.used, u128::from(state.tally.billable));
+        let price = (billable > 0).then(|| config.group(group).price).flatten();
+        let rate = [billable, billable * u128::from(price.unwrap_or(0))].map(Wrapping);
+        let value = [used.usage.used.into(), used.cost()].map(Wrapping);
+        let at_zero = [0, 1].map(|nth| value[nth] - rate[nth] * Wrapping(used.at.0.into()));
+        Self { at_zero, rate }
+    }
+
+    /// Updates a sum of lines, one of which has changed from `before` to `now`.
+    pub fn replace(&mut self, before: &Self, now: &Self) {
+        for nth in 0..2 {
+            self.at_zero[nth] += now.at_zero[nth] - before.at_zero[nth];
+            self.rate[nth] += now.rate[nth] - before.rate[nth];
+        }
+    }
+
+    /// Returns the time and the cost at `now`, each with its rate.
+    fn at(&self, now: Time) -> [(u128, u128); 2] {
+        [0, 1].map(|nth| {
+            let value = self.at_zero[nth] + self.rate[nth] * Wrapping(now.0.into());
+            (value.0, self.rate[nth].0)
+        })
+    }
 }
 
 /// Usage accounting restored from earlier incarnations.
@@ -111,11 +150,14 @@ impl Config {
 }
 
 impl Snapshot {
-    /// Accumulates the usage of all groups before a config change, so that past usage keeps the old
-    /// prices.
-    pub(crate) fn accrue_usage(&mut self, config: &Config) {
+    /// Accumulates the groups' usage before a config change, so that past usage keeps the old prices.
+    pub(crate) fn accrue_usage(&mut self, config: &Config, groups: &BTreeSet<Group>) {
         let now = self.now;
-        self.change_groups(|group, state| state.accrue_usage(config, group, now));
+        for group in groups {
+            if let Some(state) = self.groups.get_mut(group) {
+                state.accrue_usage(config, group, now);
+            }
+        }
     }
 
     /// Adds the usage of an adopted executor for the time that no earlier incarnation has counted.
@@ -206,18 +248,9 @@ impl Snapshot {
         if costs.max_time.is_none() && costs.max_cost.is_none() {
             return None;
         }
-        // The totals so far, and their rates of increase per millisecond.
-        let (mut time, mut time_rate) = (u128::from(self.past_usage.usage.used), 0);
-        let (mut cost, mut cost_rate) = (u128::from(self.past_usage.usage.cost) * HOUR, 0);
-        for (group, state) in self.groups.iter() {
-            let used = state.usage_at(config, group, self.now);
-            let billable = u128::from(state.tally.billable);
-            let price = config.group(group).price.unwrap_or(0);
-            time += u128::from(used.usage.used);
-            time_rate += billable;
-            cost += used.cost();
-            cost_rate += billable * u128::from(price);
-        }
+        let [(time, time_rate), (cost, cost_rate)] = self.indexed(config).lookup.usage.at(self.now);
+        let time = time.saturating_add(self.past_usage.usage.used.into());
+        let cost = cost.saturating_add(u128::from(self.past_usage.usage.cost) * HOUR);
         // Computes the number of milliseconds until `limit` is reached.
         let millis_until = |limit: u128, used: u128, rate: u128| match limit.saturating_sub(used) {
             0 => Some(0),

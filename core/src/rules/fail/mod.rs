@@ -219,10 +219,8 @@ impl<S: Scope> Reducer<'_, S> {
     }
 
     fn max_failures(&self) -> u64 {
-        self.config.failing.max_failures.unwrap_or_else(|| {
-            let maxima = self.groups.values().map(GroupState::maximum);
-            maxima.fold(0, u64::saturating_add).saturating_mul(2).max(3)
-        })
+        let default = || self.groups.total_maximum().saturating_mul(2).max(3);
+        self.config.failing.max_failures.unwrap_or_else(default)
     }
 
     /// FAIL-1: lifts the halt of a fleet without a budget, once its failures have left the window.

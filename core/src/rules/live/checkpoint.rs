@@ -10,7 +10,7 @@ use crate::{
         next::TemplateSelection,
         shrink::tasks::TaskReports,
     },
-    snapshot::{GroupState, Reducer, Snapshot},
+    snapshot::{GroupSet, GroupState, Reducer, Snapshot},
     types::{Group, Moment, Span, Time},
 };
 use serde::{Deserialize, Serialize};
@@ -30,19 +30,20 @@ pub(crate) struct CheckpointFingerprint {
 impl Snapshot {
     /// LIVE-2: returns the state to save in the Lease for the next incarnation.
     pub(crate) fn checkpoint(&self, config: &Config) -> Checkpoint {
+        let snapshot = self.indexed(config);
         let mut checkpoint = self.budget.checkpoint(self.now);
-        for (group, state) in self.groups.iter() {
+        for (group, state) in snapshot.groups_in(GroupSet::Saved) {
             let startup = &state.startup;
             startup.save(self.now, &config.failing, group, &mut checkpoint);
         }
-        self.save_groups(config, &mut checkpoint);
+        snapshot.save_groups(config, &mut checkpoint);
         checkpoint
     }
 
     pub(super) fn checkpoint_fingerprint(&self, config: &Config) -> CheckpointFingerprint {
-        let mut other = Checkpoint::default();
-        self.save_groups(config, &mut other);
-        let groups = self.groups.iter();
+        let (snapshot, mut other) = (self.indexed(config), Checkpoint::default());
+        snapshot.save_groups(config, &mut other);
+        let groups = snapshot.groups_in(GroupSet::Saved);
         let startup = groups.map(|(group, state)| (group.clone(), state.startup.fingerprint()));
         CheckpointFingerprint {
             budget: self.budget.fingerprint(),
@@ -55,7 +56,7 @@ impl Snapshot {
 
     /// LIVE-2: adds the state other than failures to the checkpoint.
     fn save_groups(&self, config: &Config, memory: &mut Checkpoint) {
-        let groups = self.groups.iter();
+        let groups = self.groups_in(GroupSet::Saved);
         let groups =
             groups.map(|(group, state)| (group.clone(), state.checkpoint(config, group, self.now)));
         memory.groups = groups.collect();
@@ -94,6 +95,16 @@ impl Snapshot {
 }
 
 impl GroupState {
+    /// Returns `false` if a checkpoint has nothing to save for the group until its state changes.
+    pub(crate) fn may_have_checkpoint(&self) -> bool {
+        self.failures > 0
+            || self.startup.fingerprint() != StartupFingerprint::default()
+            || (self.extra_resources.template, self.extra_resources.grant) != Default::default()
+            || self.tally.billable > 0
+            || !self.used.usage.is_none()
+            || self.gang != Gang::default()
+    }
+
     /// LIVE-2: returns the group's state to save for the next incarnation, other than its failures.
     fn checkpoint(&self, config: &Config, group: &str, now: Time) -> GroupCheckpoint {
         // Save the largest target only if it exceeds the current spec, which the next driver's

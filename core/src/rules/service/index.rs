@@ -1,7 +1,7 @@
 //! SERVICE: indexes the workers that decide whether a rollout can proceed, so that a rollout that
 //! waits costs nothing.
 
-use super::plan::Usefulness;
+use super::{plan::Usefulness, ranking::Ranking};
 use crate::{
     config::Config,
     snapshot::{Executor, set_membership},
@@ -15,6 +15,7 @@ pub(crate) struct ServiceIndex {
     pub unoccupied: OrdSet<ExecutorId>,
     /// The workers that count toward `max_draining`.
     pub draining: OrdSet<ExecutorId>,
+    pub(super) ranking: Ranking,
 }
 
 impl ServiceIndex {
@@ -36,5 +37,6 @@ impl ServiceIndex {
         set_membership(&mut self.unoccupied, id, is_unoccupied);
         let is_draining = executor.is_some_and(Executor::drains_for_rollout);
         set_membership(&mut self.draining, id, is_draining);
+        self.ranking.update_executor(config, now, id, executor);
     }
 }

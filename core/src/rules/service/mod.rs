@@ -8,6 +8,7 @@ pub(crate) mod ghosts;
 pub(crate) mod index;
 pub(crate) mod plan;
 pub(crate) mod policy;
+mod ranking;
 pub(crate) mod reporters;
 pub(crate) mod worker;
 

@@ -7,6 +7,7 @@
 use super::{
     draining::{first_busy, to_index},
     policy::Policy,
+    ranking::Ranking,
 };
 use crate::{
     config::Config,
@@ -17,7 +18,7 @@ use crate::{
     rules::shrink::order::Zones,
     service::Service,
     snapshot::{Executor, GroupState, Snapshot, Write},
-    types::{ExecutorId, Group, Moment, Name, Time},
+    types::{ExecutorId, Moment, Name, Time},
 };
 use std::{
     cmp::Reverse,
@@ -139,6 +140,26 @@ impl Usefulness {
     }
 }
 
+/// A worker's usefulness, deletion cost and load. The lowest rank is removed first.
+pub(super) type Rank = (Usefulness, i32, Load);
+/// Orders workers from the youngest to the oldest.
+pub(super) type Youth = Reverse<(Moment, ExecutorId)>;
+
+pub(super) fn sort_key(
+    id: ExecutorId,
+    executor: &Executor,
+    config: &Config,
+    now: Time,
+) -> (Rank, Youth) {
+    let created_at = executor.created_at().unwrap_or(Moment::LAST);
+    let usefulness = Usefulness::of(executor, config, now);
+    let worker = executor.worker().service;
+    let load = worker.load.filter(|_| usefulness == Usefulness::Busy);
+    let load = load.unwrap_or(Load::UNKNOWN);
+    let rank = (usefulness, worker.view.deletion_cost, load);
+    (rank, Reverse((created_at, id)))
+}
+
 impl Planner<'_> {
     /// Replaces SHRINK-1 and SHRINK-2 for a service. Returns `false` for any other group.
     pub(crate) fn remove_service_workers(&mut self, summary: &GroupSummary<'_>) -> bool {
@@ -180,11 +201,11 @@ impl Planner<'_> {
         let tally = &summary.state.tally;
         let outdated = u64::from(tally.outdated - tally.displaced_outdated);
         let above_target = outdated.saturating_sub(summary.target);
-        // If all of them have to wait, their order does not matter.
-        if allowed == 0 && above_target == 0 && summary.lookup.service.unoccupied.is_empty() {
-            return self.record_waiting_drains(summary, count.min(outdated));
-        }
-        let mut victims = self.outdated_victims(summary, count);
+        // The order of the workers that have to wait does not matter.
+        let unoccupied = summary.lookup.service.unoccupied.len() as u64;
+        let removable = count.min(allowed.saturating_add(above_target + unoccupied));
+        self.record_waiting_drains(summary, count.min(outdated).saturating_sub(removable));
+        let mut victims = self.outdated_victims(summary, removable);
         if self.config.limits_only_rollout_drains() {
             let end = victims.len().min(to_index(above_target));
             let busy = victims.drain(first_busy(&victims).min(end)..end).collect();
@@ -214,6 +235,13 @@ impl Planner<'_> {
         if count == 0 {
             return Vec::new();
         }
+        let (snapshot, ranking) = (self.snapshot, &summary.lookup.service.ranking);
+        if !(snapshot.lookup.is_bypassed || ranking.has_unscheduled() || snapshot.nodes.has_zones())
+        {
+            let workers = ranking.shortlist(to_index(count));
+            let workers = workers.filter_map(|id| Some((id, snapshot.executors.get(id)?)));
+            return self.least_useful_of(summary, count, workers);
+        }
         let outdated = |it: &Executor| it.outdated && !it.is_displaced();
         let mut victims = self.least_useful(summary, u64::MAX, outdated);
         let template = |id: &ExecutorId| self.snapshot.executors.get(id).map(|it| it.template);
@@ -242,19 +270,23 @@ impl Planner<'_> {
         }
         let workers = self.snapshot.current(summary.group);
         let workers = workers.filter(|(_, executor)| filter(executor));
+        self.least_useful_of(summary, count, workers)
+    }
+
+    fn least_useful_of<'a>(
+        &self,
+        summary: &GroupSummary<'_>,
+        count: u64,
+        workers: impl Iterator<Item = (&'a ExecutorId, &'a Executor)>,
+    ) -> Vec<(Usefulness, ExecutorId)> {
         let key = |(id, executor): (&ExecutorId, &Executor)| {
-            let created_at = executor.created_at().unwrap_or(Moment::LAST);
-            let usefulness = Usefulness::of(executor, self.config, self.gate.now);
-            let worker = executor.worker().service;
-            let load = worker.load.filter(|_| usefulness == Usefulness::Busy);
-            let load = load.unwrap_or(Load::UNKNOWN);
-            let rank = (usefulness, worker.view.deletion_cost, load);
-            (rank, !executor.outdated, Reverse((created_at, *id)))
+            let (rank, youth) = sort_key(*id, executor, self.config, self.gate.now);
+            (rank, !executor.outdated, youth)
         };
         let mut ranked: Vec<_> = workers.map(key).collect();
         ranked.sort_unstable();
         let mut zones = Zones::new(self.snapshot, summary.group);
-        let mut nodes = NodeSpread::new(self.snapshot, summary.group);
+        let mut nodes = NodeSpread::new(self.snapshot, &summary.lookup.service.ranking);
         let ordered = ranked.chunk_by(|a, b| a.0 == b.0).flat_map(|equals| {
             let ids = equals.chunk_by(|a, b| a.1 == b.1).flat_map(|equals| {
                 nodes.balanced_order(equals.iter().map(|(.., Reverse((_, id)))| *id))
@@ -321,36 +353,35 @@ impl Planner<'_> {
     }
 }
 
-/// The number of a group's workers on each node.
-pub(super) struct NodeSpread<'a> {
+/// The number of a group's workers that remain on each node.
+struct NodeSpread<'a> {
     snapshot: &'a Snapshot,
+    ranking: &'a Ranking,
+    /// The counts of the nodes from which a worker has been chosen.
     counts: BTreeMap<&'a Name, u64>,
 }
 
 impl<'a> NodeSpread<'a> {
-    pub fn new(snapshot: &'a Snapshot, group: &Group) -> Self {
-        let mut counts = BTreeMap::new();
-        let workers = snapshot.current(group);
-        for node in workers.filter_map(|(_, worker)| worker.node.as_ref()) {
-            *counts.entry(node).or_default() += 1;
+    fn new(snapshot: &'a Snapshot, ranking: &'a Ranking) -> Self {
+        Self {
+            snapshot,
+            ranking,
+            counts: BTreeMap::new(),
         }
-        Self { snapshot, counts }
     }
 
     /// Reorders `candidates` so that each next worker comes from the node that is fullest at that
     /// point. Ties keep the original order.
-    pub fn balanced_order(
-        &mut self,
-        candidates: impl Iterator<Item = ExecutorId>,
-    ) -> Vec<ExecutorId> {
+    fn balanced_order(&mut self, candidates: impl Iterator<Item = ExecutorId>) -> Vec<ExecutorId> {
         let with_neighbors = |id: ExecutorId| {
             let node = self
                 .snapshot
                 .executors
                 .get(&id)
                 .and_then(|it| it.node.as_ref());
-            let count = node.and_then(|node| self.counts.get_mut(node));
-            let neighbors = count.map_or(0, |count| {
+            let neighbors = node.map_or(0, |node| {
+                let count = self.counts.entry(node);
+                let count = count.or_insert_with(|| self.ranking.workers_on(node));
                 *count = count.saturating_sub(1);
                 *count
             });

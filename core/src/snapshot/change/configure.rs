@@ -7,43 +7,25 @@ use crate::{
     snapshot::{Snapshot, keys_where},
     types::{ExecutorId, Group},
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 impl Snapshot {
     /// Updates the snapshot after the config has changed from `before` to `now`.
     pub(crate) fn reconfigure(&mut self, before: &Config, now: &Config) {
         self.refresh_lookup(before);
-        self.accrue_usage(before);
+        let all_groups = self.groups.keys().cloned().collect();
+        self.accrue_usage(before, &all_groups);
+        self.refresh_groups();
         // An executor's derived state depends on its group's config and on the fleet-wide config.
         let same_fleet_config = Config {
-            groups: now.groups.clone(),
             other_groups: now.other_groups.clone(),
-            ..before.clone()
-        } == *now;
+            ..before.with_groups(BTreeMap::new())
+        } == now.with_groups(BTreeMap::new());
         let is_affected =
             |group: &&Group| !same_fleet_config || before.group(group) != now.group(group);
         let affected: BTreeSet<Group> = self.groups.keys().filter(is_affected).cloned().collect();
-        let ids = self.ids_where(|executor| affected.contains(&executor.group));
-        let derived = self.reducer(before).collect_index_keys(ids.into_iter());
-        self.reducer(now).reindex_all(derived);
-        // MORE: other steps are a new need for memory.
-        for group in &affected {
-            if before.group(group).more_memory_steps != now.group(group).more_memory_steps {
-                self.reducer(now).reconsider_refused_memory(group);
-            }
-        }
-        let all_groups = self.groups.keys().cloned().collect();
+        self.reconfigure_groups(before, now, &affected);
         self.reducer(now).sync_min_memory(&all_groups);
-        // NEXT: compare executors with their groups' new fallback templates.
-        let differs = |group: &&Group| {
-            let (before, now) = (before.group(group), now.group(group));
-            let same = before.fallbacks == now.fallbacks;
-            !same || before.replace_fallbacks != now.replace_fallbacks
-        };
-        let groups: Vec<Group> = self.groups.keys().filter(differs).cloned().collect();
-        for group in groups {
-            self.reducer(now).refresh_fallbacks(&group);
-        }
         let orphans = self.orphans.keys().filter(|_| !same_fleet_config);
         let orphans: Vec<ExecutorId> = orphans.copied().collect();
         for id in orphans {
@@ -51,11 +33,7 @@ impl Snapshot {
                 self.reducer(now).put_orphan(id, orphan);
             }
         }
-        // CLAIM: whether a free claim is still usable depends on its group's config.
-        let is_changed = |group: &Group| before.group(group) != now.group(group);
-        for name in keys_where(&self.claims.all, |_, claim| is_changed(&claim.group)) {
-            self.reducer(now).refresh_claim(&name);
-        }
+        self.refresh_claims(now, |group| before.group(group) != now.group(group));
         self.limiter.window = self.limiter.window.min(now.growing.max_in_flight);
         // GROW-7: end all node exclusions if `avoid_nodes` is now disabled.
         if now.growing.avoid_nodes.is_none() {
@@ -71,5 +49,45 @@ impl Snapshot {
         }
         self.groups.touch_all();
         self.refresh_lookup(now);
+    }
+
+    /// Like [`Self::reconfigure`], for a change that affects no other groups than those in
+    /// `before.groups`. The lookup must be up to date.
+    pub(crate) fn reconfigure_only(&mut self, before: &Config, now: &Config) {
+        let groups = before.groups.keys().cloned().collect();
+        self.accrue_usage(before, &groups);
+        self.reconfigure_groups(before, now, &groups);
+        self.refresh_claims(now, |group| groups.contains(group));
+        self.refresh_lookup(now);
+    }
+
+    fn reconfigure_groups(&mut self, before: &Config, now: &Config, groups: &BTreeSet<Group>) {
+        let mut ids = Vec::from_iter(groups.iter().flat_map(|group| self.member_ids(group)));
+        ids.sort_unstable();
+        let derived = self.reducer(before).collect_index_keys(ids.into_iter());
+        self.reducer(now).reindex_all(derived);
+        // MORE: other steps are a new need for memory.
+        for group in keys_where(self.states_of(groups), |_, _| true) {
+            if before.group(&group).more_memory_steps != now.group(&group).more_memory_steps {
+                self.reducer(now).reconsider_refused_memory(&group);
+            }
+        }
+        self.reducer(now).sync_min_memory(groups);
+        // NEXT: compare executors with their groups' new fallback templates.
+        let differs = |group: &Group, _: &_| {
+            let (before, now) = (before.group(group), now.group(group));
+            let same = before.fallbacks == now.fallbacks;
+            !same || before.replace_fallbacks != now.replace_fallbacks
+        };
+        for group in keys_where(self.states_of(groups), differs) {
+            self.reducer(now).refresh_fallbacks(&group);
+        }
+    }
+
+    /// CLAIM: whether a free claim is still usable depends on its group's config.
+    fn refresh_claims(&mut self, config: &Config, has_changed: impl Fn(&Group) -> bool) {
+        for name in keys_where(&self.claims.all, |_, claim| has_changed(&claim.group)) {
+            self.reducer(config).refresh_claim(&name);
+        }
     }
 }
