@@ -1,13 +1,21 @@
-//! A write that waits for the cluster's rate limit is not sent once the lease is lost (LIVE-1).
+//! A write that waits for the cluster's rate limit is not sent once the lease is lost, and a backlog
+//! does not lose it (LIVE-1).
 
 use crate::on_fake::{healthy_cluster, no_engine, template};
 use evenkeel::{
     Event, Fleet,
-    core::observed::{Outcome, Refusal},
+    core::{
+        ExecutorId,
+        observed::{Outcome, Refusal},
+    },
     fake::{FakeCluster, World},
     port::{AvoidedNodes, Cluster, Request, Wrapper, async_trait},
 };
-use std::{sync::Arc, time::Duration};
+use std::{
+    io::{self, Write},
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 use tokio::time::sleep;
 
 /// A fake cluster whose writes wait past the lease's first renewal, but not past its expiry.
@@ -73,4 +81,46 @@ async fn waiting_write_is_canceled_if_the_lease_is_deleted() {
         removed.expect("the Lease exists");
     });
     assert_eq!(result.await, (Outcome::Refused(Refusal::TooLate), 0));
+}
+
+/// A sink that makes each step slow, as a starved CPU does, and keeps the record.
+#[derive(Clone, Default)]
+struct SlowSink(Arc<Mutex<String>>);
+
+impl Write for SlowSink {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let text = String::from_utf8_lossy(bytes);
+        std::thread::sleep(Duration::from_millis(5) * text.matches('\n').count() as u32);
+        self.0.lock().expect("no panic").push_str(&text);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// This runs in real time, because a paused clock does not advance during a step.
+#[tokio::test]
+async fn renewal_overtakes_a_backlog_of_slow_steps() {
+    let (sink, reports) = (SlowSink::default(), 300);
+    let fleet = Fleet::builder("demo")
+        .keep_targets(true)
+        .recorder(Some(Box::new(sink.clone())))
+        .group("a", 0, template())
+        .start(Arc::new(healthy_cluster()))
+        .expect("the fleet starts");
+    let handle = &fleet.handle;
+    handle.wait_until_at_target().await.expect("the fleet runs");
+    handle.flush_targets().await;
+    sink.0.lock().expect("no panic").clear();
+    // A suspension is saved at once.
+    handle.suspend(true).expect("the fleet runs");
+    for _ in 0..reports {
+        handle.busy(ExecutorId::new(1, 1)).expect("the fleet runs");
+    }
+    handle.snapshot().await.expect("the fleet runs");
+    let record = sink.0.lock().expect("no panic").to_lowercase();
+    let steps = record.lines().position(|step| step.contains("renewed"));
+    assert!(steps.is_some_and(|steps| steps < 50), "{steps:?}");
 }

@@ -563,7 +563,7 @@ impl FleetBuilder {
             lifetime: Default::default(),
             write_permits,
             replacements: Replacements::default(),
-            needs_group_cleanup: false,
+            gone_groups: BTreeSet::new(),
             zones: BTreeMap::new(),
             lease: Some(lease),
             target_saver: TargetSaver::default(),

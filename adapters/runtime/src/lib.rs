@@ -11,6 +11,7 @@ mod builder;
 mod diagnostic;
 mod drop_guard;
 pub mod explanations;
+mod group_filter;
 mod groups;
 mod internals;
 pub mod json;

@@ -161,12 +161,13 @@ impl Templates {
         }
     }
 
-    /// Removes the templates of all groups for which `is_kept` returns `false`.
+    /// Removes a group's templates.
     #[doc(hidden)]
-    pub fn retain_groups(&mut self, is_kept: impl Fn(&Group) -> bool) {
-        self.newest.retain(|group, _| is_kept(group));
-        self.all.retain(|(_, group), _| is_kept(group));
-        self.insertion_order.retain(|group, _| is_kept(group));
+    pub fn remove_group(&mut self, group: &Group) {
+        self.newest.remove(group);
+        for hash in self.insertion_order.remove(group).unwrap_or_default() {
+            self.all.remove(&(hash, group.clone()));
+        }
     }
 
     /// Returns the hash of the group's newest template.
@@ -270,8 +271,8 @@ mod tests {
                 .iter()
                 .all(|hash| templates.get(*hash).is_some())
         );
-        templates.retain_groups(|_| false);
-        assert!(templates.insertion_order.is_empty());
+        templates.remove_group(&"a".into());
+        assert!(templates.insertion_order.is_empty() && templates.all.is_empty());
     }
 
     fn pod(templates: &mut Templates, hash: u64, sequence: u32) -> Option<Pod> {

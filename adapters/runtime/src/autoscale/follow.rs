@@ -30,9 +30,8 @@ impl Autoscaler {
     ) -> Result<(), ScaleError> {
         let group = group.into();
         let fleet = handle.snapshot().await?;
-        let members = fleet.executors().filter(|(_, state)| {
-            *state.group() == group && state.is_registered() && !state.has_ended()
-        });
+        let members = fleet.executors_in(&group);
+        let members = members.filter(|(_, state)| state.is_registered() && !state.has_ended());
         let (mut reports, mut leaving) = (Vec::new(), BTreeSet::new());
         for (executor, state) in members {
             let needed = needed.contains(&executor);
@@ -62,7 +61,7 @@ impl Autoscaler {
         // Skip an unchanged target, because every call of `scale` is recorded.
         match current_target == Some(target) {
             true => Ok(()),
-            false => handle.scale(group, target),
+            false => handle.scale(group.clone(), target),
         }
     }
 }

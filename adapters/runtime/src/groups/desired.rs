@@ -5,7 +5,7 @@
 use super::{amend::merge_template, request::RequestMaker, rolls::Rolls, targets::TargetOrigins};
 use crate::RunError;
 use evenkeel_core::{
-    ExecutorId, Group, Span,
+    ExecutorId, Group, Span, Status,
     config::{Fallback, GroupConfig},
     input::{DesiredChange, DesiredGroup, Shutdown},
 };
@@ -15,12 +15,19 @@ use evenkeel_port::template::{
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
+    mem,
     sync::Arc,
 };
 
 pub(crate) struct DesiredState {
     /// The latest target and template of each group.
     pub groups: BTreeMap<Group, DesiredGroup>,
+    /// The groups in `groups` that are pools (POOL).
+    pub pools: BTreeSet<Group>,
+    /// The status that [`Self::is_reflected_in`] has last seen.
+    checked_status: Arc<Status>,
+    /// The groups in `groups` whose targets may differ from those in that status.
+    unchecked: BTreeSet<Group>,
     /// The latest templates and config used to create executors. The fleet's task clones the `Arc`
     /// while it builds a request, so that template functions run without the lock held.
     pub requests: Arc<RequestMaker>,
@@ -83,6 +90,9 @@ impl DesiredState {
     pub fn new(requests: RequestMaker) -> Self {
         Self {
             groups: BTreeMap::new(),
+            pools: BTreeSet::new(),
+            checked_status: Arc::default(),
+            unchecked: BTreeSet::new(),
             requests: Arc::new(requests),
             main_container: None,
             rolls: Rolls::default(),
@@ -165,18 +175,53 @@ impl DesiredState {
             .chain(configured)
             .chain(requests.claim_paths.keys());
         self.initial_groups = all.cloned().collect();
+        for group in Vec::from_iter(self.groups.keys().cloned()) {
+            self.on_group_changed(&group);
+        }
     }
 
     pub fn apply(&mut self, change: &DesiredChange) {
-        if let Some(whole) = &change.whole {
-            self.groups.clone_from(whole);
-        }
+        let replaced = (change.whole.clone()).map(|whole| mem::replace(&mut self.groups, whole));
         self.shutdown = self.shutdown.max(change.shutdown);
         self.groups.extend(change.groups.clone());
-        self.groups
-            .retain(|group, _| !change.remove.contains(group));
-        self.rolls.retain_groups(&self.groups);
-        self.origins.retain_groups(&self.groups);
+        for group in &change.remove {
+            self.groups.remove(group);
+        }
+        let specs = replaced.iter().chain(&change.whole).chain([&change.groups]);
+        for group in specs.flat_map(BTreeMap::keys).chain(&change.remove) {
+            self.on_group_changed(group);
+        }
+    }
+
+    /// Updates what follows from a group's entry in `groups`.
+    fn on_group_changed(&mut self, group: &Group) {
+        let target = self.groups.get(group).map(|spec| spec.target);
+        self.origins.set_target(group, target);
+        if target.is_none() {
+            self.rolls.remove_group(group);
+        }
+        let is_pool = target.is_some() && self.requests.config.group(group).pool;
+        for (set, is_member) in [
+            (&mut self.pools, is_pool),
+            (&mut self.unchecked, target.is_some()),
+        ] {
+            match is_member {
+                true => set.insert(group.clone()),
+                false => set.remove(group),
+            };
+        }
+    }
+
+    /// Returns whether `status` has the latest targets. It lags slightly behind them.
+    pub fn is_reflected_in(&mut self, status: &Arc<Status>) -> bool {
+        let earlier = mem::replace(&mut self.checked_status, status.clone());
+        let changed = status.changes_since(&earlier);
+        (self.unchecked).extend(changed.map(|(group, ..)| group.clone()));
+        self.unchecked.retain(|group| {
+            let shown = status.groups.get(group).map_or(0, |it| it.target);
+            self.groups.get(group).is_some_and(|it| it.target != shown)
+        });
+        self.unchecked.is_empty()
     }
 
     /// Validates a group's name and, if the group uses claims, its claim mount path.
@@ -230,11 +275,11 @@ impl DesiredState {
 }
 
 impl RequestMaker {
-    /// Drops the templates, config and claim paths of groups for which `is_kept` returns false.
-    pub(crate) fn retain_groups(&mut self, is_kept: impl Fn(&Group) -> bool) {
-        self.templates.retain_groups(&is_kept);
-        self.config.groups.retain(|group, _| is_kept(group));
-        self.claim_paths.retain(|group, _| is_kept(group));
+    /// Drops a group's templates, config and claim path.
+    pub(crate) fn remove_group(&mut self, group: &Group) {
+        self.templates.remove_group(group);
+        self.config.groups.remove(group);
+        self.claim_paths.remove(group);
     }
 
     /// Validates a group's name and `template` against the group's current config.

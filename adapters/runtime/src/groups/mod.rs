@@ -314,9 +314,7 @@ impl Internals<'_> {
     /// Returns the number of groups that are pools, and the number of all groups.
     pub fn count_pools(&self) -> (usize, usize) {
         let desired = lock(&self.desired);
-        let is_pool = |group: &&Group| desired.requests.config.group(group).pool;
-        let groups = desired.groups.keys();
-        (groups.clone().filter(is_pool).count(), groups.count())
+        (desired.pools.len(), desired.groups.len())
     }
 
     /// Frees the memory of all templates but those with these hashes.
@@ -333,19 +331,22 @@ impl Internals<'_> {
     /// Returns the name, target and config of each desired group that is a pool (POOL).
     pub fn pools(&self) -> Vec<(Group, u64, GroupConfig)> {
         let desired = lock(&self.desired);
-        let pools = desired.groups.iter().filter_map(|(group, spec)| {
-            let config = Some(desired.requests.config.group(group)).filter(|config| config.pool)?;
-            Some((group.clone(), spec.target, config.clone()))
+        let pools = desired.pools.iter().filter_map(|group| {
+            let config = desired.requests.config.group(group).clone();
+            Some((group.clone(), desired.groups.get(group)?.target, config))
         });
         pools.collect()
     }
 
-    /// Returns what a new group is validated against: the fleet's config, the name of its main
-    /// container if it sets one, and whether its executors are processes.
+    /// Returns what a new group is validated against: the fleet's config without its groups, the name
+    /// of its main container if it sets one, and whether its executors are processes.
     pub fn group_context(&self) -> (evenkeel_core::Config, Option<String>, bool) {
         let processes = self.cluster.info().runs_processes;
-        let desired = lock(&self.desired);
-        let config = desired.requests.config.clone();
+        let mut desired = lock(&self.desired);
+        let own = &mut desired.requests_mut().config;
+        let groups = std::mem::take(&mut own.groups);
+        let config = own.clone();
+        own.groups = groups;
         (config, desired.main_container.clone(), processes)
     }
 }

@@ -121,9 +121,9 @@ impl Rolls {
         updated
     }
 
-    /// Drops the rollouts of groups that are no longer in the desired state.
-    pub fn retain_groups(&mut self, groups: &BTreeMap<Group, DesiredGroup>) {
-        self.0.retain(|group, _| groups.contains_key(group));
+    /// Drops the rollout of a group that is no longer in the desired state.
+    pub fn remove_group(&mut self, group: &Group) {
+        self.0.remove(group);
     }
 
     /// Returns `original` with the marker added if it is part of the group's rollout, otherwise

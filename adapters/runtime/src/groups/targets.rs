@@ -11,11 +11,15 @@ use crate::{
 };
 use evenkeel_core::{
     Group,
-    input::{DesiredChange, DesiredGroup, Shutdown},
+    input::{DesiredChange, Shutdown},
 };
 use evenkeel_port::util::lock;
 use jiff::{SignedDuration, Timestamp};
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
 
 /// How long [`Handle::flush_targets`] waits for the cluster.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
@@ -27,73 +31,98 @@ pub(crate) struct TargetOrigins {
     pub is_saving: bool,
     /// Whether the targets that another driver saved are ignored.
     pub ignores_saved: bool,
-    groups: BTreeMap<Group, Origin>,
+    /// The groups that the fleet file or builder has.
+    declared: BTreeSet<Group>,
+    /// The groups that are declared or in the desired state. Lease writes share them.
+    targets: Arc<SavedTargets>,
+    /// Counts the changes of `targets`, except for those of `set_at` alone.
+    version: u64,
 }
 
-#[derive(Clone, Copy, Debug, Default)]
-struct Origin {
-    /// Whether the fleet file or builder has the group.
-    is_declared: bool,
-    /// The target in the fleet file or builder, if that has one.
-    configured: Option<u64>,
-    /// When the target was last set, or the group removed, at run time.
-    set_at: Option<Timestamp>,
+/// Two equal stamps stand for [equivalent](SavedTargets::is_equivalent) targets.
+#[derive(Debug, PartialEq)]
+pub(crate) struct TargetsStamp {
+    version: u64,
+    owner: Option<String>,
+    shutdown: Option<Shutdown>,
 }
 
 impl TargetOrigins {
+    fn entry(&mut self, group: &Group) -> &mut SavedTarget {
+        self.version += u64::from(!self.targets.groups.contains_key(group));
+        Arc::make_mut(&mut self.targets)
+            .groups
+            .entry(group.clone())
+            .or_insert(SavedTarget {
+                target: 0,
+                configured: None,
+                set_at: None,
+                removed: true,
+            })
+    }
+
     /// Records the group's configured target. A changed one supersedes the target that was set at
     /// run time.
     pub fn configure(&mut self, group: Group, configured: Option<u64>) {
-        let origin = self.groups.entry(group).or_default();
-        if configured.is_some() && configured != origin.configured {
-            origin.set_at = None;
+        let saved = self.entry(&group);
+        if configured.is_some() && configured != saved.configured {
+            saved.set_at = None;
         }
-        (origin.is_declared, origin.configured) = (true, configured);
+        saved.configured = configured;
+        self.declared.insert(group);
+        self.version += 1;
     }
 
     /// Records that the group's target was just set at run time.
     pub fn record_set(&mut self, group: &Group, now: Timestamp) {
         if self.is_saving {
-            let origin = self.groups.entry(group.clone()).or_default();
+            let saved = self.entry(group);
             // The previous time may come from a driver whose clock is ahead.
             let tick = SignedDuration::from_millis(1);
-            let earliest = origin.set_at.and_then(|at| at.checked_add(tick).ok());
-            origin.set_at = earliest.max(Some(now));
+            let earliest = saved.set_at.and_then(|at| at.checked_add(tick).ok());
+            saved.set_at = earliest.max(Some(now));
         }
     }
 
-    /// Drops the origins of groups that are neither configured nor in the desired state.
-    pub fn retain_groups(&mut self, groups: &BTreeMap<Group, DesiredGroup>) {
-        self.groups
-            .retain(|group, origin| origin.is_declared || groups.contains_key(group));
+    /// Records the group's current target, or `None` if it is not in the desired state.
+    pub fn set_target(&mut self, group: &Group, target: Option<u64>) {
+        let before = self.targets.groups.get(group).copied();
+        if target.is_none() && !self.declared.contains(group) {
+            Arc::make_mut(&mut self.targets).groups.remove(group);
+        } else {
+            let saved = self.entry(group);
+            (saved.target, saved.removed) = (target.unwrap_or(0), target.is_none());
+        }
+        self.version += u64::from(self.targets.groups.get(group) != before.as_ref());
     }
 }
 
 impl DesiredState {
+    /// Identifies [`Self::targets_to_save`], at a cost that does not depend on their number.
+    pub fn targets_stamp(&self) -> TargetsStamp {
+        TargetsStamp {
+            version: self.origins.version,
+            owner: self.requests.owner.as_ref().map(|owner| owner.uid.clone()),
+            shutdown: self.shutdown,
+        }
+    }
+
     /// Returns the targets to save, or `None` if saving is off. A fleet that is ending with its
     /// executors has no targets, so that the next run does not restore them even if this one is
     /// killed before it removes the Lease.
-    pub fn targets_to_save(&self) -> Option<SavedTargets> {
+    pub fn targets_to_save(&mut self) -> Option<Arc<SavedTargets>> {
         if !self.origins.is_saving {
             return None;
         }
-        let is_ending = self.shutdown.is_some_and(|mode| mode != Shutdown::Leave);
-        let names = self.groups.keys().chain(self.origins.groups.keys());
-        let groups = names.filter(|_| !is_ending).map(|group| {
-            let origin = self.origins.groups.get(group).copied().unwrap_or_default();
-            let spec = self.groups.get(group);
-            let saved = SavedTarget {
-                target: spec.map_or(0, |spec| spec.target),
-                configured: origin.configured,
-                set_at: origin.set_at,
-                removed: spec.is_none(),
-            };
-            (group.clone(), saved)
-        });
-        Some(SavedTargets {
-            owner: self.requests.owner.as_ref().map(|owner| owner.uid.clone()),
-            groups: groups.collect(),
-        })
+        let owner = self.requests.owner.as_ref().map(|owner| owner.uid.clone());
+        if self.shutdown.is_some_and(|mode| mode != Shutdown::Leave) {
+            let groups = BTreeMap::new();
+            return Some(Arc::new(SavedTargets { owner, groups }));
+        }
+        if self.origins.targets.owner != owner {
+            Arc::make_mut(&mut self.origins.targets).owner = owner;
+        }
+        Some(self.origins.targets.clone())
     }
 }
 
@@ -120,7 +149,7 @@ impl Handle {
             let Some(mut spec) = desired.groups.get(group).cloned() else {
                 continue;
             };
-            let origin = desired.origins.groups.entry(group.clone()).or_default();
+            let origin = desired.origins.entry(group);
             let is_newer = origin.set_at.is_none() || saved.set_at > origin.set_at;
             if !is_newer || !saved.applies_to(origin.configured) {
                 continue;
@@ -153,7 +182,7 @@ impl Internals<'_> {
     /// Removes a group that a reload has removed from the fleet file. A later file may have it again.
     pub fn remove_configured_group(&self, group: Group) {
         let mut desired = lock(&self.desired);
-        desired.origins.groups.remove(&group);
+        desired.origins.declared.remove(&group);
         let mut change = DesiredChange::default();
         change.remove.insert(group);
         let _ = self.change(&mut desired, change);

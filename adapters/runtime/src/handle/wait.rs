@@ -1,7 +1,10 @@
 //! The methods of [`Handle`] that wait for a status.
 
 use super::{Handle, NotReached, RunError};
-use crate::status::{BlockedReason, GroupView};
+use crate::{
+    group_filter::GroupFilter,
+    status::{BlockedReason, GroupView},
+};
 use evenkeel_core::{
     Group, Status, Time,
     plan::{Reason, Unmet},
@@ -69,22 +72,30 @@ impl Handle {
         let since = self.now();
         // Wait for the task to process all earlier commands.
         self.snapshot().await.map_err(|_| self.end_error())?;
-        let mut receiver = self.status();
+        let (mut receiver, mut filter) = (self.status(), GroupFilter::default());
         loop {
             if self.requested_shutdown().is_some() {
                 return Err(WaitError::Ended);
             }
             let status = receiver.borrow_and_update().clone();
-            let mut groups = self.group_views(&status);
-            for (group, view) in &mut groups {
+            let (queued, mut suspects) = (self.queued(), BTreeMap::new());
+            let view = |group: &Group| {
+                let mut view = GroupView::new(&status.groups[group], queued.get(group).copied());
                 let config = &lock(&self.desired).requests.config;
                 view.keeps_outdated = !config.group(group).roll.on_change;
-            }
-            if groups.values().all(is_ready) && self.has_latest_targets(&status) {
+                view
+            };
+            let unready = filter.update(&status, |group, _| {
+                let view = suspects.entry(group.clone()).or_insert(view(group));
+                !is_ready(view)
+            });
+            if unready.is_empty() && self.has_latest_targets(&status) {
                 return Ok(status);
             }
+            // A problem of the whole fleet need not change the status, but shows in every group.
+            suspects.extend(unready.first().map(|group| (group.clone(), view(group))));
             // Only the full status has the cluster's messages, but it is too costly for each update.
-            if self.wait_error(&groups, since).is_some()
+            if self.wait_error(&suspects, since).is_some()
                 && let Some(error) = self.wait_error(&self.fleet_status().await.groups, since)
             {
                 return Err(error);
@@ -141,15 +152,7 @@ impl Handle {
         Ok(reached.map_err(|_| NotReached)?.clone())
     }
 
-    /// Returns whether `status` reflects the most recently set targets. The status lags slightly
-    /// behind them.
-    fn has_latest_targets(&self, status: &Status) -> bool {
-        lock(&self.desired)
-            .groups
-            .iter()
-            .all(|(group, desired_group)| {
-                let group_status = status.groups.get(group);
-                group_status.map_or(0, |group_status| group_status.target) == desired_group.target
-            })
+    fn has_latest_targets(&self, status: &Arc<Status>) -> bool {
+        lock(&self.desired).is_reflected_in(status)
     }
 }

@@ -22,7 +22,7 @@ use evenkeel_core::{
 };
 use evenkeel_port::{Lease, LeaseError, LeaseRequest, LeaseSpec};
 use jiff::Timestamp;
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// Acquires, renews and releases one fleet's Lease on behalf of one holder.
 #[derive(Clone, Debug)]
@@ -43,7 +43,7 @@ pub struct LeaseKeeper {
     /// The rollouts, if they are stored in the Lease.
     rolls: Option<Rolls>,
     /// The targets, if they are stored in the Lease.
-    targets: Option<SavedTargets>,
+    targets: Option<Arc<SavedTargets>>,
 }
 
 /// Returns the result of a lease operation when leasing is disabled. No other process uses the
@@ -133,7 +133,7 @@ impl LeaseKeeper {
     }
 
     /// Sets the targets to store in subsequent writes. With `None`, the annotation is left as it is.
-    pub(super) fn set_targets(&mut self, targets: Option<SavedTargets>) {
+    pub(super) fn set_targets(&mut self, targets: Option<Arc<SavedTargets>>) {
         self.targets = targets;
     }
 
@@ -222,7 +222,7 @@ impl LeaseKeeper {
             ) if memory.is_some() || self.rolls.is_some() => {
                 if memory.is_none() {
                     self.rolls = None;
-                    self.targets = self.targets.as_ref().map(|_| SavedTargets::default());
+                    self.targets = self.targets.as_ref().map(|_| Arc::default());
                 }
                 let memory = None;
                 let operation = LeaseOperation::Renew {

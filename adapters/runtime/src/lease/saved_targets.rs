@@ -4,7 +4,7 @@
 use evenkeel_core::Group;
 use evenkeel_port::{Lease, LeaseSpec};
 use jiff::Timestamp;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use std::collections::BTreeMap;
 
 /// The Lease annotation that stores the targets.
@@ -15,10 +15,9 @@ const TARGETS_ANNOTATION: &str = "evenkeel.dev/targets";
 const MAX_GROUPS: usize = 500;
 
 /// The targets of a fleet's groups.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct SavedTargets {
     /// The UID of the executors' owner, if they have one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner: Option<String>,
     pub groups: BTreeMap<Group, SavedTarget>,
 }
@@ -39,13 +38,36 @@ pub(crate) struct SavedTarget {
 
 /// The annotation's value.
 #[derive(Serialize, Deserialize)]
-struct Stored {
+struct Stored<G> {
     /// Identifies the acquisition of the Lease under which the targets were written. A driver that
     /// does not save targets leaves the annotation in place, so targets from an earlier acquisition
     /// are stale.
     acquisition: (u32, Option<i64>),
-    #[serde(flatten)]
-    targets: SavedTargets,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    owner: Option<String>,
+    groups: G,
+}
+
+/// Serializes the [`MAX_GROUPS`] most important groups.
+struct Preferred<'a>(&'a BTreeMap<Group, SavedTarget>);
+
+impl Serialize for Preferred<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let priority = |saved: &SavedTarget| {
+            let is_unchanged = saved.target == saved.configured.unwrap_or(0) && !saved.removed;
+            2 * usize::from(is_unchanged) + usize::from(saved.configured.is_none())
+        };
+        let (mut room, mut left) = ([0; 4], MAX_GROUPS);
+        self.0.values().for_each(|it| room[priority(it)] += 1);
+        for count in &mut room {
+            *count = left.min(*count);
+            left -= *count;
+        }
+        serializer.collect_map(self.0.iter().filter(|(_, saved)| {
+            let room = &mut room[priority(saved)];
+            room.checked_sub(1).map(|less| *room = less).is_some()
+        }))
+    }
 }
 
 /// Returns the incarnation and the acquire time in milliseconds. The incarnation alone is not
@@ -69,25 +91,21 @@ impl SavedTargets {
     /// Reads the targets of the Lease's current or last holder. Returns `None` if that holder saved
     /// none, or if the annotation is invalid.
     pub fn read(spec: &LeaseSpec) -> Option<Self> {
-        let stored: Stored =
-            serde_json::from_str(spec.annotations.get(TARGETS_ANNOTATION)?).ok()?;
-        (stored.acquisition == acquisition_of(spec)).then_some(stored.targets)
+        let Stored {
+            acquisition,
+            owner,
+            groups,
+        } = serde_json::from_str(spec.annotations.get(TARGETS_ANNOTATION)?).ok()?;
+        (acquisition == acquisition_of(spec)).then_some(Self { owner, groups })
     }
 
     /// Writes the targets to `spec`, or removes the annotation if there are none. If there are too
     /// many groups, prefers those that are configured and whose target was changed.
     pub fn write(&self, spec: &mut LeaseSpec) {
-        let mut groups = Vec::from_iter(self.groups.clone());
-        groups.sort_by_key(|(_, saved)| {
-            let is_unchanged = saved.target == saved.configured.unwrap_or(0) && !saved.removed;
-            (is_unchanged, saved.configured.is_none())
-        });
         let stored = Stored {
             acquisition: acquisition_of(spec),
-            targets: Self {
-                owner: self.owner.clone(),
-                groups: groups.into_iter().take(MAX_GROUPS).collect(),
-            },
+            owner: self.owner.clone(),
+            groups: Preferred(&self.groups),
         };
         match serde_json::to_string(&stored) {
             Ok(text) if !self.groups.is_empty() => {
@@ -103,8 +121,8 @@ impl SavedTargets {
         let values = |saved: &SavedTarget| (saved.target, saved.configured, saved.removed);
         let (ours, theirs) = (self.groups.values(), other.groups.values());
         self.owner == other.owner
-            && self.groups.keys().eq(other.groups.keys())
             && ours.map(values).eq(theirs.map(values))
+            && self.groups.keys().eq(other.groups.keys())
     }
 }
 

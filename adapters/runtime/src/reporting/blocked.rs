@@ -8,7 +8,7 @@ use crate::{
     status_lines,
 };
 use evenkeel_core::{
-    Group, Snapshot, Status, Time,
+    Group, Snapshot, Time,
     input::Failure,
     output::{Action, Notice},
     plan::{Class, Reason, Unmet},
@@ -106,10 +106,9 @@ impl BlockTracker {
         }
     }
 
-    /// Forgets the failures of removed groups.
-    pub fn retain_groups(&mut self, status: &Status) {
-        self.last_failures
-            .retain(|group, _| status.groups.contains_key(group));
+    /// Forgets the failures of a removed group.
+    pub fn remove_group(&mut self, group: &Group) {
+        self.last_failures.remove(group);
     }
 
     /// Returns the operations that are currently failing.

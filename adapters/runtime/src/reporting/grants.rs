@@ -31,8 +31,8 @@ impl GrantReporter {
         })
     }
 
-    pub fn retain_groups(&mut self, is_kept: impl Fn(&Group) -> bool) {
-        self.0.retain(|group, _| is_kept(group));
+    pub fn remove_group(&mut self, group: &Group) {
+        self.0.remove(group);
     }
 }
 
@@ -56,8 +56,8 @@ impl RefusalReporter {
         diagnostics
     }
 
-    pub fn retain_groups(&mut self, is_kept: impl Fn(&Group) -> bool) {
-        self.0.retain(|group, _| is_kept(group));
+    pub fn remove_group(&mut self, group: &Group) {
+        self.0.remove(group);
     }
 }
 

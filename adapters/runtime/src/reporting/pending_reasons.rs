@@ -9,6 +9,7 @@ use super::{blocked::BlockTracker, pool_waits::PoolWaits, stalls::Stalls};
 use crate::{
     Event,
     diagnostic::{Diagnostic, GANG_RELEASED},
+    group_filter::GroupFilter,
     status::{Blocked, FleetStatus, GroupView},
     task::message::{Message, query},
 };
@@ -39,7 +40,7 @@ use tokio::{
 /// Interval between checks while any group is off target. Each check reads the Events of at most
 /// one pod.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
-/// A check visits every executor, so the interval grows with very large fleets.
+/// A check visits every executor of those groups, so the interval grows with very large ones.
 const POLL_INTERVAL_PER_EXECUTOR: Duration = Duration::from_micros(100);
 /// A reason is reported once it has persisted for this long.
 const REPORT_DELAY: Duration = Duration::from_secs(10);
@@ -272,9 +273,9 @@ impl PendingReasons {
         }
     }
 
-    /// Forgets the failures of removed groups.
-    pub fn retain_groups(&self, status: &Status) {
-        lock(&self.state).blocks.retain_groups(status);
+    /// Forgets the failures of a removed group.
+    pub fn remove_group(&self, group: &Group) {
+        lock(&self.state).blocks.remove_group(group);
     }
 
     /// Clears the recorded rejections and failures of groups that have reached their target.
@@ -325,8 +326,8 @@ impl PendingReasons {
     /// Returns the known reasons why each group is below its target.
     pub fn reasons(&self, status: &Status, snapshot: &Snapshot) -> Reasons {
         let mut counted: BTreeMap<(Group, Unmet, String), u64> = BTreeMap::new();
-        if status.groups.values().any(has_pending) {
-            for (executor, group) in pending(snapshot) {
+        for (group, _) in status.groups.iter().filter(|(_, it)| has_pending(it)) {
+            for executor in pending(snapshot, group) {
                 let Some(reason) = self.reason_for(executor) else {
                     continue;
                 };
@@ -334,7 +335,9 @@ impl PendingReasons {
                     true => Unmet::WaitingForSchedule,
                     false => Unmet::Starting,
                 };
-                *counted.entry((group, unmet, reason.says)).or_default() += 1;
+                *counted
+                    .entry((group.clone(), unmet, reason.says))
+                    .or_default() += 1;
             }
         }
         let mut reasons = Reasons::new();
@@ -397,12 +400,10 @@ fn unmet_for_failures(group: &GroupStatus) -> Option<Unmet> {
     held.or_else(|| group.unmet.keys().next().copied())
 }
 
-/// Returns the executors whose pods exist but are not running yet.
-fn pending(snapshot: &Snapshot) -> impl Iterator<Item = (ExecutorId, Group)> {
-    snapshot.executors().filter_map(|(id, executor)| {
-        let class = executor.class()?;
-        let is_pending = matches!(class, Class::Created | Class::Pending);
-        is_pending.then(|| (id, executor.group().clone()))
+/// Returns the group's executors whose pods exist but are not running yet.
+fn pending<'a>(snapshot: &'a Snapshot, group: &'a Group) -> impl Iterator<Item = ExecutorId> {
+    snapshot.executors_in(group).filter_map(|(id, executor)| {
+        matches!(executor.class()?, Class::Created | Class::Pending).then_some(id)
     })
 }
 
@@ -414,22 +415,31 @@ pub(crate) async fn monitor_pending(
     inputs: mpsc::UnboundedSender<Message>,
     events: mpsc::UnboundedSender<Event>,
 ) {
-    let is_off_target =
-        |status: &Arc<Status>| status.groups.values().any(|group| !group.unmet.is_empty());
+    let mut filter = GroupFilter::default();
+    // Returns a status with only the groups that are off target, or `None` if there are none.
+    let mut off_target = |status: &Arc<Status>| {
+        let groups = filter.update(status, |_, group| !group.unmet.is_empty());
+        let groups = groups
+            .iter()
+            .map(|it| (it.clone(), status.groups[it].clone()));
+        let mut subset = Status::default();
+        subset.groups = groups.collect();
+        Some(subset).filter(|it| !it.groups.is_empty())
+    };
     let mut monitor = Monitor::default();
     loop {
-        let is_converged = !is_off_target(&status.borrow());
-        if is_converged {
+        let latest = off_target(&status.borrow_and_update());
+        let Some(latest) = latest else {
             monitor = Monitor {
                 forbidden_at: monitor.forbidden_at,
                 ..Monitor::default()
             };
             lock(&pending_reasons.state).from_events.clear();
-            if status.wait_for(is_off_target).await.is_err() {
-                return;
+            match status.changed().await {
+                Ok(()) => continue,
+                Err(_) => return,
             }
-        }
-        let latest = status.borrow().clone();
+        };
         let executors: u64 = latest.groups.values().map(|group| group.counting).sum();
         let executors = u32::try_from(executors).unwrap_or(u32::MAX);
         let interval = POLL_INTERVAL.max(POLL_INTERVAL_PER_EXECUTOR * executors);
@@ -437,7 +447,7 @@ pub(crate) async fn monitor_pending(
         let Ok(snapshot) = query(&inputs, Message::Snapshot).await else {
             return;
         };
-        let status = status.borrow().clone();
+        let status = off_target(&status.borrow()).unwrap_or_default();
         let reasons = pending_reasons.reasons(&status, &snapshot);
         let mut diagnostics = monitor.stalls.update(&status, &reasons, interval);
         diagnostics.extend(monitor.new_diagnostics(&status, reasons));
@@ -447,7 +457,7 @@ pub(crate) async fn monitor_pending(
         };
         diagnostics.into_iter().for_each(emit);
         let warning = monitor
-            .read_events(&pending_reasons, &snapshot, &inputs)
+            .read_events(&pending_reasons, (&status, &snapshot), &inputs)
             .await;
         warning.into_iter().for_each(emit);
     }
@@ -512,7 +522,7 @@ impl Monitor {
     async fn read_events(
         &mut self,
         pending_reasons: &PendingReasons,
-        snapshot: &Snapshot,
+        (status, snapshot): (&Status, &Snapshot),
         inputs: &mpsc::UnboundedSender<Message>,
     ) -> Option<Diagnostic> {
         let now = Instant::now();
@@ -522,7 +532,10 @@ impl Monitor {
                 .waits_for(&pod(executor))
                 .is_none()
         };
-        let silent = pending(snapshot).map(|(executor, _)| executor);
+        let silent = status
+            .groups
+            .keys()
+            .flat_map(|group| pending(snapshot, group));
         let silent: BTreeSet<_> = silent.filter(has_no_status_reason).collect();
         self.silent.retain(|executor, _| silent.contains(executor));
         lock(&pending_reasons.state)

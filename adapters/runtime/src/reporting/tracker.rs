@@ -87,10 +87,9 @@ impl DiagnosticTracker {
         self.update(Operation::Delete, error.as_ref())
     }
 
-    /// Drops the state of groups for which `is_kept` returns false.
-    pub fn retain_groups(&mut self, is_kept: impl Fn(&Group) -> bool) {
-        self.grants.retain_groups(&is_kept);
-        self.refusals.retain_groups(is_kept);
+    pub fn remove_group(&mut self, group: &Group) {
+        self.grants.remove_group(group);
+        self.refusals.remove_group(group);
     }
 
     /// Returns a diagnostic for each operation of a back end whose error has changed.

@@ -26,12 +26,12 @@ use self::{
     message::Message,
     owner::OwnerState,
     target_saver::TargetSaver,
-    wakeup::Wakeup,
+    wakeup::{TimeSlice, Wakeup},
     write_permit::WritePermits,
 };
 use super::{
     diagnostic::Diagnostic,
-    groups::{desired::DesiredState, request::RequestMaker},
+    groups::request::RequestMaker,
     handle::{Event, Handle, RunError},
     lease::{LeaseKeeper, numbers::Numbers},
     published::Publisher,
@@ -53,7 +53,12 @@ use evenkeel_port::{
     util::{inspect, lock},
 };
 use futures_util::StreamExt;
-use std::{collections::BTreeMap, io, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io,
+    sync::Arc,
+    time::Duration,
+};
 use tokio::{
     sync::{mpsc, watch},
     task::{AbortHandle, JoinSet},
@@ -86,8 +91,8 @@ pub(super) struct Task {
     pub executor_pods: Arc<evenkeel_port::PodFilter>,
     pub lifetime: LifetimeState,
     pub replacements: node_avoidance::Replacements,
-    /// Set when a group may have been removed and its state should be dropped.
-    pub needs_group_cleanup: bool,
+    /// The groups that have left the status, and whose state has not been dropped yet.
+    pub gone_groups: BTreeSet<Group>,
     /// The zone last reported to the core for each node.
     pub zones: BTreeMap<Name, String>,
     /// `None` while a lease operation is in flight, because its task owns the value.
@@ -162,23 +167,23 @@ impl Task {
 
     /// Runs the fleet until the controller has finished.
     pub async fn run(mut self) -> Result<(), RunError> {
-        let mut turn = 0;
+        let (mut turn, mut slice) = (0, TimeSlice::default());
         loop {
+            slice.yield_if_used_up().await;
             let needs_renewal = self.needs_lease_write();
             if self.inbox.is_empty() {
-                if std::mem::take(&mut self.needs_group_cleanup) {
+                if !self.gone_groups.is_empty() {
                     self.clean_up_groups();
                 }
                 self.flush_record();
                 self.meter.record_status(&self.status.get());
                 self.meter.record_requests(inspect(&*self.cluster).calls());
-                self.pending_reasons
-                    .update_queued(self.controller.snapshot());
             }
             let wakeup = match needs_renewal {
                 true => Wakeup::Message(Input::RenewLease.into()),
                 false => self.next_wakeup(&mut turn).await,
             };
+            slice.begin_step();
             let input = match wakeup {
                 Wakeup::Message(message) => self.on_message(message),
                 Wakeup::TaskFinished(Ok(TaskResult::NoOwner(message))) => {
@@ -213,23 +218,18 @@ impl Task {
         // A `Handle` holds this lock while it sends the messages for a group change. If a message
         // is queued, a change may be only partly applied, so clean up later.
         if !self.inbox.is_empty() {
-            self.needs_group_cleanup = true;
             return;
         }
-        let DesiredState {
-            groups: desired_groups,
-            requests,
-            initial_groups,
-            ..
-        } = &mut *desired;
-        let status = self.controller.status();
-        let is_kept = |group: &Group| {
-            let is_desired = desired_groups.contains_key(group) || initial_groups.contains(group);
-            is_desired || status.groups.contains_key(group)
-        };
-        Arc::make_mut(requests).retain_groups(is_kept);
-        self.diagnostics.retain_groups(is_kept);
-        self.pending_reasons.retain_groups(status);
+        for group in std::mem::take(&mut self.gone_groups) {
+            if self.controller.status().groups.contains_key(&group) {
+                continue;
+            }
+            self.pending_reasons.remove_group(&group);
+            if !desired.groups.contains_key(&group) && !desired.initial_groups.contains(&group) {
+                desired.requests_mut().remove_group(&group);
+                self.diagnostics.remove_group(&group);
+            }
+        }
     }
 
     /// Handles a finished background task and returns the resulting controller input, if any.
@@ -603,8 +603,11 @@ impl Task {
             }
             Output::Status(status) => {
                 let before = self.status.get();
-                let mut changes = status.changes_since(&before);
-                self.needs_group_cleanup |= changes.any(|(_, old, new)| old.and(new).is_none());
+                for (group, _, now) in status.changes_since(&before) {
+                    if now.is_none() {
+                        self.gone_groups.insert(group.clone());
+                    }
+                }
                 self.pending_reasons.clear_converged_groups(&status);
                 self.pending_reasons
                     .update_queued(self.controller.snapshot());

@@ -4,20 +4,26 @@
 //! Every Lease write includes the current state, but the next renewal can be seconds away.
 
 use super::{Lease, Task};
-use crate::{groups::rolls::Rolls, lease::saved_targets::SavedTargets};
+use crate::{
+    groups::{rolls::Rolls, targets::TargetsStamp},
+    lease::saved_targets::SavedTargets,
+};
 use evenkeel_core::{
     input::{LeaseResult, Phase},
     observed::{Listing, PodView},
 };
 use evenkeel_port::util::lock;
+use std::sync::Arc;
 use tokio::sync::oneshot;
 
 /// The state that the runtime writes to the Lease, besides the controller's checkpoint.
 #[derive(Debug)]
 pub(crate) struct SavedState {
     /// The targets, or `None` if saving them is off.
-    pub targets: Option<SavedTargets>,
+    pub targets: Option<Arc<SavedTargets>>,
     pub rolls: Rolls,
+    /// Identifies the targets, if they are this driver's own.
+    stamp: Option<TargetsStamp>,
 }
 
 /// The progress of saving the state.
@@ -36,7 +42,7 @@ pub(crate) struct TargetSaver {
     waiters: Vec<oneshot::Sender<()>>,
     /// Targets that were saved under another owner. Deleting that owner may have ended the fleet,
     /// so the next list decides whether they are restored.
-    undecided: Option<SavedTargets>,
+    undecided: Option<Arc<SavedTargets>>,
 }
 
 impl TargetSaver {
@@ -67,7 +73,7 @@ impl TargetSaver {
 
     fn is_saved(&self, state: &SavedState) -> bool {
         self.saved.as_ref().is_some_and(|saved| {
-            let is_saved = |targets| {
+            let is_saved = |targets: &Arc<SavedTargets>| {
                 saved
                     .targets
                     .as_ref()
@@ -82,11 +88,20 @@ impl Task {
     /// Returns the state for the next Lease write.
     pub(super) fn state_to_save(&self) -> SavedState {
         let undecided = self.target_saver.undecided.clone();
-        let desired = lock(&self.handle.desired);
+        let mut desired = lock(&self.handle.desired);
         SavedState {
+            stamp: undecided.is_none().then(|| desired.targets_stamp()),
             targets: undecided.or_else(|| desired.targets_to_save()),
             rolls: desired.rolls.clone(),
         }
+    }
+
+    fn is_state_saved(&self) -> bool {
+        let is_unchanged = self.target_saver.saved.as_ref().is_some_and(|saved| {
+            let desired = lock(&self.handle.desired);
+            saved.stamp == Some(desired.targets_stamp()) && saved.rolls == desired.rolls
+        });
+        is_unchanged || self.target_saver.is_saved(&self.state_to_save())
     }
 
     /// Returns whether the Lease lacks a change, and no other write is in flight. Engines release
@@ -96,9 +111,13 @@ impl Task {
             return false;
         }
         let (saver, controller) = (&self.target_saver, &self.controller);
+        // The result of the write in flight causes another check.
+        if self.lease.is_none() && saver.waiters.is_empty() {
+            return false;
+        }
         let is_unsaved = saver.can_write
             && !matches!(self.lease, Some(Lease::Off))
-            && (!saver.is_saved(&self.state_to_save())
+            && (!self.is_state_saved()
                 || controller.has_unsaved_orders()
                 || !saver.waiters.is_empty() && controller.has_unsaved_removals());
         if !is_unsaved {
@@ -110,10 +129,15 @@ impl Task {
     /// Handles the targets found in a newly acquired Lease. Returns whether a change was queued for
     /// the controller.
     pub(super) fn inherit_targets(&mut self, saved: Option<SavedTargets>, rolls: Rolls) -> bool {
+        let saved = saved.map(Arc::new);
         let targets = saved.clone();
-        self.target_saver.saved = Some(SavedState { targets, rolls });
+        self.target_saver.saved = Some(SavedState {
+            targets,
+            rolls,
+            stamp: None,
+        });
         self.target_saver.undecided = None;
-        let desired = lock(&self.handle.desired);
+        let mut desired = lock(&self.handle.desired);
         let own = desired
             .targets_to_save()
             .filter(|_| !desired.origins.ignores_saved);

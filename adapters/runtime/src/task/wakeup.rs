@@ -1,10 +1,48 @@
-//! Chooses what the fleet's task handles next.
+//! Chooses what the fleet's task handles next, and when it lets other tasks run.
 
 use super::{Task, TaskResult, message::Message};
-use std::{future::poll_fn, pin::pin, task::Poll};
-use tokio::{task::JoinError, time::sleep_until};
+use std::{
+    future::poll_fn,
+    pin::pin,
+    task::{Context, Poll, ready},
+    time::Duration,
+};
+use tokio::{
+    task::{JoinError, yield_now},
+    time::{Instant, sleep_until},
+};
 
 const SOURCES: u8 = 3;
+/// How long the task works through a backlog before it yields.
+const TIME_SLICE: Duration = Duration::from_millis(10);
+
+/// Measures how long the task has worked since it last yielded.
+///
+/// By itself, tokio interrupts the task only after 128 messages, however long they take. A renewal of
+/// the Lease needs several turns on the same thread, so it would time out behind slow steps. No time
+/// passes during a step of a simulation, which therefore stays deterministic.
+#[derive(Default)]
+pub(super) struct TimeSlice {
+    used: Duration,
+    step_began: Option<Instant>,
+}
+
+impl TimeSlice {
+    pub fn begin_step(&mut self) {
+        self.step_began = Some(Instant::now());
+    }
+
+    pub async fn yield_if_used_up(&mut self) {
+        self.used += self
+            .step_began
+            .take()
+            .map_or(Duration::ZERO, |at| at.elapsed());
+        if self.used >= TIME_SLICE {
+            self.used = Duration::ZERO;
+            yield_now().await;
+        }
+    }
+}
 
 #[allow(clippy::large_enum_variant, reason = "the value is matched at once")]
 pub(super) enum Wakeup {
@@ -27,10 +65,7 @@ impl Task {
                         .inbox
                         .poll_recv(cx)
                         .map(|next| next.map(Wakeup::Message)),
-                    (1, _) => self
-                        .tasks
-                        .poll_join_next(cx)
-                        .map(|next| next.map(Wakeup::TaskFinished)),
+                    (1, _) => self.poll_tasks(cx),
                     (_, Some(timer)) => timer.poll(cx).map(|()| Some(Wakeup::Timer)),
                     (_, None) => Poll::Pending,
                 };
@@ -42,5 +77,16 @@ impl Task {
             Poll::Pending
         })
         .await
+    }
+
+    /// Skips the tasks without a result. Otherwise each finished action would take a turn, and delay
+    /// the result of a renewal by one message.
+    fn poll_tasks(&mut self, cx: &mut Context<'_>) -> Poll<Option<Wakeup>> {
+        loop {
+            match ready!(self.tasks.poll_join_next(cx)) {
+                Some(Ok(TaskResult::Nothing)) => {}
+                next => return Poll::Ready(next.map(Wakeup::TaskFinished)),
+            }
+        }
     }
 }
