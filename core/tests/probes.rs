@@ -29,11 +29,11 @@ fn snapshot(count: u32) -> Snapshot {
 #[test]
 fn one_round_probes_every_worker_once() {
     let (snapshot, mut probes) = (snapshot(700), Probes::default());
-    let mut in_flight = probes.start(Time(0), &snapshot, |_| true);
+    let mut in_flight = probes.start(Time(0), &snapshot, |_, _| true);
     assert!(!probes.is_behind(Time(0)));
     // Nothing has finished by the next round.
     let later = Time(0).after(INTERVAL);
-    assert_eq!(probes.start(later, &snapshot, |_| true), []);
+    assert_eq!(probes.start(later, &snapshot, |_, _| true), []);
     assert!(probes.is_behind(later));
     let mut probed = BTreeSet::new();
     while let Some(request) = in_flight.pop() {
@@ -49,7 +49,7 @@ fn one_round_probes_every_worker_once() {
 fn stale_answer_counts_as_busy() {
     let (snapshot, mut probes) = (snapshot(1), Probes::default());
     for (now, expected) in [(Time(100), WorkState::Idle), (Time(6000), WorkState::Busy)] {
-        let mut request = probes.start(Time(0), &snapshot, |_| true).remove(0);
+        let mut request = probes.start(Time(0), &snapshot, |_, _| true).remove(0);
         request.answered_at = Some(Time(0));
         let report = probes.finish(now, &snapshot, &request, Answer::Idle);
         assert_eq!(report.map(|it| it.state), Some(expected));

@@ -20,7 +20,7 @@ use super::{
 use crate::worker_api::Endpoint;
 use evenkeel_api::labels;
 use evenkeel_core::{
-    ExecutorState, Snapshot,
+    ExecutorId, ExecutorState, Snapshot,
     observed::RecordedState,
     operator::{marks::Templates, probes::Intake, sigterm::Sigterm},
     output::Notice,
@@ -47,6 +47,17 @@ const LIST_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long after a worker's start its first answer is awaited with more frequent probes.
 const STARTUP_PERIOD: Duration = Duration::from_secs(60);
 
+/// A poll between the periodic ones keeps this distance from the previous poll, for each worker.
+const POLL_DISTANCE_PER_WORKER: Duration = Duration::from_micros(50);
+
+/// The workers that a poll probes.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Round {
+    All,
+    /// Those that were chosen for removal since the previous poll.
+    Chosen,
+}
+
 pub(super) struct Controller {
     pub fleet: ReportedFleet,
     pub prober: Prober,
@@ -58,6 +69,10 @@ pub(super) struct Controller {
     sigterm: Sigterm,
     /// When the latest worker has started, until all workers have answered their probe.
     worker_started_at: Option<Instant>,
+    /// The workers that were chosen for removal since the last poll.
+    chosen: BTreeSet<ExecutorId>,
+    /// The earliest time for a poll between the periodic ones.
+    pub next_extra_poll: Instant,
     patches: PeriodicPatches,
     incidents: Incidents,
     /// The status that version 0.1 has left, until its pods have been adopted.
@@ -137,6 +152,8 @@ impl Controller {
             sources,
             sigterm,
             worker_started_at: None,
+            chosen: BTreeSet::new(),
+            next_extra_poll: Instant::now(),
             patches: PeriodicPatches::default(),
             incidents: Incidents::default(),
             legacy_status: stored.is_legacy().then(|| stored.clone()),
@@ -155,13 +172,17 @@ impl Controller {
         service.is_some_and(|it| it.wait_for_reports)
     }
 
-    /// Returns whether the next poll should happen at once.
+    /// Returns whether the event needs a poll before the next periodic one.
     pub fn on_event(&mut self, event: &Event) -> bool {
         self.incidents.on_event(event);
         if matches!(event, Event::Notice(Notice::Started { .. })) && self.spec.probe.is_some() {
             self.worker_started_at = Some(Instant::now());
         }
-        matches!(event, Event::Notice(Notice::Drain { .. }))
+        let Event::Notice(Notice::Drain { executor, .. }) = event else {
+            return false;
+        };
+        self.chosen.insert(*executor);
+        true
     }
 
     pub fn awaits_first_answers(&self) -> bool {
@@ -179,7 +200,7 @@ impl Controller {
             self.worker_started_at = None;
         }
         let probes = (&self.sources, self.spec.probe.as_ref());
-        self.prober.start(&snapshot, probes, is_new);
+        self.prober.start(&snapshot, probes, |_, it| is_new(it));
     }
 
     /// Takes over the Fleet's labels, for the objects that are created from now on.
@@ -274,10 +295,13 @@ impl Controller {
     }
 
     /// Starts the periodic work for each worker. Its requests run in the background.
-    pub async fn poll(&mut self) {
+    pub async fn poll(&mut self, round: Round) {
+        let chosen = std::mem::take(&mut self.chosen);
         let Some(snapshot) = self.snapshot().await else {
             return;
         };
+        let workers = u32::try_from(snapshot.executors().count()).unwrap_or(u32::MAX);
+        self.next_extra_poll = Instant::now() + POLL_DISTANCE_PER_WORKER * workers;
         let is_migrating = self.adopt_legacy_pods(&snapshot);
         self.update_sources(&snapshot);
         for report in self.sigterm.due(&snapshot) {
@@ -285,8 +309,8 @@ impl Controller {
         }
         self.endpoint.retain(|id| snapshot.executor(*id).is_some());
         let latest = self.spec.probe.as_ref();
-        self.prober
-            .start(&snapshot, (&self.sources, latest), |_| true);
+        let is_due = |id, _: ExecutorState<'_>| round == Round::All || chosen.contains(&id);
+        (self.prober).start(&snapshot, (&self.sources, latest), is_due);
         let templates = Templates {
             probed: &self.sources.probed.keys().copied().collect(),
             silent: &self.silent_templates,

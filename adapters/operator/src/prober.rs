@@ -67,7 +67,7 @@ impl Prober {
         &mut self,
         snapshot: &Snapshot,
         (sources, latest): (&Sources, Option<&Probe>),
-        is_due: impl Fn(ExecutorState<'_>) -> bool,
+        is_due: impl Fn(ExecutorId, ExecutorState<'_>) -> bool,
     ) {
         let is_probed = |worker: ExecutorState<'_>| is_probed(worker, sources, latest);
         let is_known = |id| snapshot.executor(id).is_some_and(is_probed);
@@ -75,7 +75,7 @@ impl Prober {
         self.sampled.retain(is_known);
         self.accepted.retain(is_known);
         let now = self.pods.context.now();
-        let requests = (self.probes).start(now, snapshot, |it| is_probed(it) && is_due(it));
+        let requests = (self.probes).start(now, snapshot, |id, it| is_due(id, it) && is_probed(it));
         self.send_all(requests, snapshot, (sources, latest));
         if self.probes.is_behind(now) {
             self.behind_at = Some(Instant::now());

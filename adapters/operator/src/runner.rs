@@ -3,7 +3,7 @@
 use super::{
     Context,
     budget::Update,
-    controller::Controller,
+    controller::{Controller, Round},
     dry_run,
     history::{History, Workers},
     publisher::Publisher,
@@ -221,7 +221,8 @@ impl Runner {
         polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut startup_probes = interval(STARTUP_PROBE_INTERVAL);
         startup_probes.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        controller.poll().await;
+        controller.poll(Round::All).await;
+        let mut needs_poll = false;
         let (mut is_stale, mut next_write) = (true, Instant::now());
         loop {
             let is_writing = self.publisher.is_writing();
@@ -251,8 +252,7 @@ impl Runner {
                     polls.reset_immediately();
                 }
                 report = controller.fleet.next() => match report {
-                    Some(Report::Event(event)) if controller.on_event(&event) => polls.reset_immediately(),
-                    Some(Report::Event(_)) => {}
+                    Some(Report::Event(event)) => needs_poll |= controller.on_event(&event),
                     Some(Report::Warning(warning)) => tracing::warn!(target: "evenkeel::operator::runner", "{warning}"),
                     None => return,
                 },
@@ -269,10 +269,10 @@ impl Runner {
                     controller.probe_new_workers().await;
                     continue;
                 }
-                is_due = controller.drains.changed() => {
-                    if is_due {
-                        polls.reset_immediately();
-                    }
+                is_due = controller.drains.changed() => needs_poll |= is_due,
+                () = sleep_until(controller.next_extra_poll), if needs_poll => {
+                    needs_poll = false;
+                    controller.poll(Round::Chosen).await;
                 }
                 is_written = self.publisher.flush(), if is_writing => {
                     let delay = if is_written { STATUS_INTERVAL } else { RETRY_DELAY };
@@ -281,7 +281,7 @@ impl Runner {
                 }
                 // This also refreshes the parts of the status that change without notification: the
                 // number of busy workers, and the cluster's explanations.
-                _ = polls.tick() => controller.poll().await,
+                _ = polls.tick() => controller.poll(Round::All).await,
                 () = sleep_until(next_write), if is_stale && !is_writing => {
                     status.mark_unchanged();
                     is_stale = !self.publish(Some(controller)).await;

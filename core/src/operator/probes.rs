@@ -147,17 +147,17 @@ pub struct Probes {
 }
 
 impl Probes {
-    /// Starts a round of probes, for the running workers that have one and don't report themselves.
+    /// Starts a round of probes, for the running workers that are due and don't report themselves.
     /// The caller must [`finish`](Self::finish) each request, and then [`resume`](Self::resume) the round.
     pub fn start(
         &mut self,
         now: Time,
         snapshot: &Snapshot,
-        has_probe: impl Fn(ExecutorState<'_>) -> bool,
+        is_due: impl Fn(ExecutorId, ExecutorState<'_>) -> bool,
     ) -> Vec<Request> {
         self.workers
             .retain(|id, _| snapshot.executor(*id).is_some());
-        for (id, state) in snapshot.executors().filter(|(_, it)| has_probe(*it)) {
+        for (id, state) in snapshot.executors().filter(|(id, it)| is_due(*id, *it)) {
             let worker = self.workers.entry(id).or_default();
             worker.was_ready |= state.is_pod_ready();
             if Target::of(state).is_some() && !worker.is_in_flight && worker.queued_at.is_none() {

@@ -193,7 +193,7 @@ impl Instance {
             self.observe(now, report.into());
         }
         let is_probed = self.plan.workers == Workers::Probed;
-        let probes = self.probes.start(now, &snapshot, |_| is_probed);
+        let probes = self.probes.start(now, &snapshot, |_, _| is_probed);
         self.outbox.extend(probes.into_iter().map(Message::Probe));
         let none = &BTreeSet::new();
         let templates = Templates {
