@@ -2,7 +2,7 @@
 #
 #   cargo run --profile search -p evenkeel-sim -- run examples/churn.yaml --for 1h
 #
-# It runs in virtual time and takes a few minutes. docs/benchmarks/performance.md has the results.
+# It runs in virtual time and takes a few minutes.
 fleet: churn
 cluster: fake
 

@@ -14,6 +14,7 @@ mod ports;
 mod skip;
 pub mod stage;
 pub mod usage;
+pub mod workers;
 
 pub use ports::free_port;
 pub use skip::{skip, skip_named};

@@ -161,4 +161,14 @@ pub fn measure(size: Size, costs: &mut Costs) {
             }
         },
     );
+    let spec = json!({"target": 1, "image": "worker:1", "max_pending": 5});
+    driver.time(
+        costs,
+        ["control API", "add and remove a group", "change"],
+        2,
+        || {
+            driver.send("PUT", "/v1/groups/job", &spec);
+            driver.send("DELETE", "/v1/groups/job", &Value::Null);
+        },
+    );
 }

@@ -3,30 +3,32 @@
 use crate::{Costs, Size, fleet::Workload};
 use cpu_time::ProcessTime;
 use evenkeel::{
-    Fleet, Handle, Running,
-    core::ExecutorId,
+    Fleet, GroupSpec, Handle, Running,
+    core::{ExecutorId, defaults},
     fake::{FakeCluster, World, WorldConfig},
     file,
     template::PodTemplate,
 };
 use serde_json::json;
-use std::{sync::Arc, time::Duration};
+use std::{fmt::Debug, sync::Arc, time::Duration};
 use tokio::time::sleep;
 
 /// How often a change to one executor or group is repeated.
 const CHANGES: u32 = 100;
 const REPORTS: u32 = 5_000;
 
-fn start(workload: &Workload) -> Running {
+fn start(workload: &Workload, keeps_targets: bool) -> (Running, FakeCluster) {
     let file = file::parse(&workload.file().to_string(), "growth").expect("the file is valid");
     let profile = file.fault_profile().cloned().unwrap_or_default();
     let world = World::new(WorldConfig::default().with_fault_profile(profile));
+    let cluster = FakeCluster::new(world, "growth");
     let builder = Fleet::builder("growth").desired_groups(file.desired_groups());
     let builder = builder
         .templates(file.templates())
-        .config(file.config.clone());
-    let started = builder.start(Arc::new(FakeCluster::new(world, "growth")));
-    started.expect("the fleet starts")
+        .config(file.config.clone())
+        .keep_targets(keeps_targets);
+    let started = builder.start(Arc::new(cluster.clone()));
+    (started.expect("the fleet starts"), cluster)
 }
 
 /// Records the cost of `work`, and of the fleet's return to its target.
@@ -43,39 +45,62 @@ async fn time(
     costs.record(["Rust", feature, unit], seconds, units);
 }
 
-/// Calls `change` repeatedly, and lets the fleet handle each change by itself.
-async fn in_turn<E: std::fmt::Debug>(count: u32, mut change: impl FnMut(u32) -> Result<(), E>) {
+/// Calls `change` repeatedly, and lets the fleet return to its target after each.
+async fn in_turn<E: Debug>(
+    fleet: &Handle,
+    count: u32,
+    mut change: impl FnMut(u32) -> Result<(), E>,
+) {
     for nth in 0..count {
         change(nth).expect("the change is accepted");
-        sleep(Duration::from_millis(1)).await;
+        sleep(Duration::from_millis(10)).await;
+        fleet.wait_until_at_target().await.expect("the fleet runs");
     }
+}
+
+/// Adds an executor to a group, or removes the one that was last added.
+fn scale(fleet: &Handle, workload: &mut Workload) -> impl Future<Output = ()> {
+    let groups = Vec::from_iter((0..CHANGES / 2).map(|_| workload.any_group()));
+    in_turn(fleet, CHANGES, move |nth| {
+        let (group, target) = &groups[nth as usize / 2];
+        fleet.scale(&**group, (target + 1 - nth % 2).into())
+    })
 }
 
 fn report(fleet: &Handle, workload: &mut Workload) -> impl Future<Output = ()> {
     let ids = (0..REPORTS).map(|_| workload.any_executor().parse().expect("an ID"));
     let ids: Vec<ExecutorId> = ids.collect();
-    in_turn(REPORTS, move |nth| match nth % 2 {
-        0 => fleet.idle(ids[nth as usize], 0),
-        _ => fleet.busy(ids[nth as usize]),
-    })
+    async move {
+        for (nth, id) in ids.into_iter().enumerate() {
+            let sent = if nth % 2 == 0 {
+                fleet.idle(id, 0)
+            } else {
+                fleet.busy(id)
+            };
+            sent.expect("the fleet runs");
+            sleep(Duration::from_millis(1)).await;
+        }
+    }
 }
 
+#[tokio::main(flavor = "current_thread", start_paused = true)]
 async fn one_group(size: Size, costs: &mut Costs) {
     let mut workload = Workload::one_group(size);
-    let (running, all) = (start(&workload), workload.executors());
+    let ((running, _), all) = (start(&workload, false), workload.executors());
     let fleet = &running.handle;
     time((costs, fleet), ["start", "executor"], all, async {}).await;
     let reports = report(fleet, &mut workload);
     time((costs, fleet), ["report", "report"], REPORTS, reports).await;
-    let roll = in_turn(1, |_| fleet.roll("g0"));
+    let roll = in_turn(fleet, 1, |_| fleet.roll("g0"));
     time((costs, fleet), ["roll", "executor"], all, roll).await;
-    let remove = in_turn(1, |_| fleet.scale("g0", 0));
+    let remove = in_turn(fleet, 1, |_| fleet.scale("g0", 0));
     time((costs, fleet), ["scale to 0", "executor"], all, remove).await;
 }
 
+#[tokio::main(flavor = "current_thread", start_paused = true)]
 async fn many_groups(size: Size, costs: &mut Costs) {
     let mut workload = Workload::many_groups(size);
-    let (running, all) = (start(&workload), workload.executors());
+    let ((running, cluster), all) = (start(&workload, false), workload.executors());
     let fleet = &running.handle;
     time((costs, fleet), ["start groups", "executor"], all, async {}).await;
     let reports = report(fleet, &mut workload);
@@ -86,36 +111,49 @@ async fn many_groups(size: Size, costs: &mut Costs) {
         reports,
     )
     .await;
-    let count = CHANGES.min(all);
-    let kills = in_turn(count, |nth| fleet.kill([ExecutorId::new(1, nth + 1)]));
+    let count = CHANGES.min(all / 2);
+    let kills = in_turn(fleet, count, |nth| {
+        fleet.kill([ExecutorId::new(1, nth + 1)])
+    });
     time(
         (costs, fleet),
-        ["replace among groups", "executor"],
+        ["kill among groups", "executor"],
         count,
         kills,
     )
     .await;
-    let mut targets = std::collections::BTreeMap::new();
-    let scale = in_turn(CHANGES, |_| {
-        let (group, initial) = workload.any_group();
-        let target = targets.entry(group.clone()).or_insert(initial);
-        *target += 1;
-        fleet.scale(group, (*target).into())
+    let crashes = in_turn(fleet, count, |nth| {
+        let pod = ExecutorId::new(1, all - nth).pod_name("growth");
+        cluster.world(|world| world.kill_container(&pod, 1, None))
     });
+    time(
+        (costs, fleet),
+        ["crash among groups", "executor"],
+        count,
+        crashes,
+    )
+    .await;
+    let changes = scale(fleet, &mut workload);
     time(
         (costs, fleet),
         ["scale one group", "change"],
         CHANGES,
-        scale,
+        changes,
     )
     .await;
     let pod = json!({"spec": {"containers": [{"name": "main", "image": "worker:1"}]}});
     let template = PodTemplate::from_value(pod).expect("the template is valid");
-    let add = in_turn(CHANGES, |nth| {
-        fleet.add_group(format!("job{nth}"), 1, template.clone())
+    let add = in_turn(fleet, CHANGES, |nth| {
+        // Every other group has a config of its own.
+        let mut config = defaults::group();
+        config.max_pending = (nth % 2 == 0).then_some(5);
+        let spec = GroupSpec::new(template.clone()).target(1).config(config);
+        fleet.set_group(format!("job{nth}"), spec)
     });
     time((costs, fleet), ["add a group", "change"], CHANGES, add).await;
-    let remove = in_turn(CHANGES, |nth| fleet.remove_group(format!("job{nth}")));
+    let remove = in_turn(fleet, CHANGES, |nth| {
+        fleet.remove_group(format!("job{nth}"))
+    });
     time(
         (costs, fleet),
         ["remove a group", "change"],
@@ -129,9 +167,8 @@ async fn many_groups(size: Size, costs: &mut Costs) {
         .expect("the fleet runs")
         .executors()
         .count();
-    let suspend = in_turn(1, |_| fleet.suspend(true));
     let started = ProcessTime::now();
-    suspend.await;
+    fleet.suspend(true).expect("the fleet runs");
     while fleet
         .snapshot()
         .await
@@ -147,8 +184,26 @@ async fn many_groups(size: Size, costs: &mut Costs) {
     );
 }
 
+/// The command saves its targets in the Lease, unless it runs on the fake cluster.
 #[tokio::main(flavor = "current_thread", start_paused = true)]
-pub async fn measure(size: Size, costs: &mut Costs) {
-    one_group(size, costs).await;
-    many_groups(size, costs).await;
+async fn saved_targets(size: Size, costs: &mut Costs) {
+    let mut workload = Workload::many_groups(size);
+    let (running, _) = start(&workload, true);
+    let fleet = &running.handle;
+    fleet.wait_until_at_target().await.expect("the fleet runs");
+    let changes = scale(fleet, &mut workload);
+    time(
+        (costs, fleet),
+        ["scale and save", "change"],
+        CHANGES,
+        changes,
+    )
+    .await;
+}
+
+/// Each fleet has a runtime of its own, so that it does not shut down during the next measurement.
+pub fn measure(size: Size, costs: &mut Costs) {
+    one_group(size, costs);
+    many_groups(size, costs);
+    saved_targets(size, costs);
 }

@@ -131,8 +131,9 @@ fn print_table([usual, large]: &[Costs; 2], factor: f64) {
             ""
         };
         let (growth, usual, large) = (factor * large / usual, usual * 1e6, large * 1e6);
+        let digits = usize::from(usual < 100.0);
         println!(
-            "| {interface} | {feature} | {unit} | {usual:.0} | {large:.0} | {mark}{growth:.1}{mark} |"
+            "| {interface} | {feature} | {unit} | {usual:.digits$} | {large:.digits$} | {mark}{growth:.1}{mark} |"
         );
     }
 }

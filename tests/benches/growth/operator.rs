@@ -1,28 +1,45 @@
-//! One Fleet resource on a real API server, whose kubelets KWOK simulates. The costs are the
-//! operator's.
+//! One Fleet resource of probed workers on a real API server, whose kubelet KWOK simulates. The
+//! costs are the operator's.
 
 use crate::{Costs, Size, command::evenkeel};
 use evenkeel_tests::{
     control_plane::{ControlPlane, assets, missing_message},
     end_to_end::binary,
+    free_port,
     usage::Usage,
+    workers::ProbedWorkers,
 };
 use serde_json::json;
-use std::process::Stdio;
+use std::{
+    process::Stdio,
+    time::{Duration, Instant},
+};
+use tokio::time::sleep;
 
-const NODES: u32 = 4;
+/// How long the probes of a converged Fleet are measured.
+const PROBE_PERIOD: Duration = Duration::from_secs(20);
 
 #[tokio::main]
 pub async fn measure(size: Size, costs: &mut Costs) {
     assert!(assets().is_some(), "{}", missing_message());
     // The API server is the bottleneck, so this fleet is smaller than the others.
     let workers = size.executors / 4;
-    let nodes = NODES.max(workers / 40) as usize;
-    let plane = ControlPlane::builder().scheduler(true).kwok_nodes(nodes);
-    let plane = plane.start().await;
+    let plane = ControlPlane::builder().kwok_nodes(1).start().await;
+    let node = json!({
+        "metadata": {"name": "node", "annotations": {"kwok.x-k8s.io/node": "fake"}},
+        "spec": {"podCIDR": ProbedWorkers::NETWORK},
+    });
+    let created = plane.admin().post("/api/v1/nodes", &node).await;
+    created.expect("a node");
+    let servers = ProbedWorkers::new(free_port());
+    // A rollout needs new addresses, and KWOK skips some.
+    for _ in 0..3 * workers + 20 {
+        let _ = servers.add();
+    }
     let _ = plane.shell(&format!(
         "'{}' crd | kubectl apply --server-side -f -
-        sleep 1; kubectl wait crd/fleets.evenkeel.dev --for=condition=Established --timeout=5m",
+        sleep 1; kubectl wait crd/fleets.evenkeel.dev --for=condition=Established --timeout=5m
+        kubectl wait node/node --for=condition=Ready --timeout=5m",
         binary().display()
     ));
     let dir = tempfile::tempdir().expect("a directory");
@@ -48,14 +65,13 @@ pub async fn measure(size: Size, costs: &mut Costs) {
     ] {
         let pod = json!({"spec": {
             "containers": [{"name": "worker", "image": image}],
-            // No controller manager removes the taint of a new node.
-            "tolerations": [{"operator": "Exists"}],
+            "nodeName": "node",
         }});
         let fleet = json!({
             "apiVersion": "evenkeel.dev/v1alpha1",
             "kind": "Fleet",
             "metadata": {"name": "growth"},
-            "spec": {"replicas": replicas, "template": pod},
+            "spec": {"replicas": replicas, "template": pod, "probe": {"port": servers.port}},
         });
         let before = cpu();
         let _ = plane.shell(&format!(
@@ -65,5 +81,11 @@ pub async fn measure(size: Size, costs: &mut Costs) {
             binary().display()
         ));
         costs.record(["operator", feature, "worker"], cpu() - before, workers);
+        if feature == "roll" {
+            let (began, before) = (Instant::now(), cpu());
+            sleep(PROBE_PERIOD).await;
+            let (probes, _) = servers.probes_since(began);
+            costs.record(["operator", "probe", "probe"], cpu() - before, probes);
+        }
     }
 }

@@ -25,23 +25,32 @@ const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 const MAX_LATENCY: Duration = Duration::from_millis(100);
 const ROUNDS: usize = 7;
 
-fn setting(name: &str, default: u32) -> u32 {
+pub fn setting(name: &str, default: u32) -> u32 {
     env::var(name).map_or(default, |value| value.parse().expect("a number"))
 }
 
-fn on_node(name: &str, replicas: usize) -> Value {
+pub fn on_node(name: &str, replicas: usize) -> Value {
     let mut fleet = fleet(name, replicas as u64);
     fleet["spec"]["template"]["spec"]["nodeName"] = "node".into();
     fleet
 }
 
-async fn create(cluster: &Cluster, namespace: &str, fleet: &Value) {
+pub async fn create(cluster: &Cluster, namespace: &str, fleet: &Value) {
     let created = cluster.admin.post(&fleets(namespace), fleet).await;
     created.expect("a Fleet");
 }
 
-/// Starts the pending pods of a namespace while `work` runs.
 async fn with_kubelet<T>(cluster: &Cluster, namespace: &str, work: impl Future<Output = T>) -> T {
+    with_kubelet_at(cluster, namespace, || "10.1.0.7".to_owned(), work).await
+}
+
+/// Starts the pending pods of a namespace while `work` runs, each at the `next_address`.
+pub async fn with_kubelet_at<T>(
+    cluster: &Cluster,
+    namespace: &str,
+    next_address: impl Fn() -> String,
+    work: impl Future<Output = T>,
+) -> T {
     let start = async |pod: &Value| {
         let gates = items(&pod["spec"]["readinessGates"]).iter();
         let kinds = gates.map(|gate| text(&gate["conditionType"]));
@@ -50,13 +59,15 @@ async fn with_kubelet<T>(cluster: &Cluster, namespace: &str, work: impl Future<O
             .collect();
         let container = json!({"name": "worker", "image": "worker:1", "imageID": "", "ready": true,
             "restartCount": 0, "state": {"running": {}}});
-        let status = json!({"phase": "Running", "podIP": "10.1.0.7", "conditions": conditions,
+        let status = json!({"phase": "Running", "podIP": next_address(), "conditions": conditions,
             "containerStatuses": [container]});
         let name = text(&pod["metadata"]["name"]);
         let started = cluster.admin.patch_status(namespace, &name, status).await;
         started.expect("the pod starts");
     };
-    let path = format!("/api/v1/namespaces/{namespace}/pods?fieldSelector=status.phase%3DPending");
+    let path = format!(
+        "/api/v1/namespaces/{namespace}/pods?fieldSelector=status.phase%3DPending&limit=500"
+    );
     let kubelet = async {
         loop {
             let list = cluster.admin.get(&path).await.expect("a list");
@@ -71,7 +82,7 @@ async fn with_kubelet<T>(cluster: &Cluster, namespace: &str, work: impl Future<O
     }
 }
 
-fn usage(cluster: &Cluster) -> Usage {
+pub fn usage(cluster: &Cluster) -> Usage {
     Usage::of(cluster.operator().pid()).expect("the operator runs")
 }
 

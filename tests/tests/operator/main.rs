@@ -12,6 +12,7 @@ mod evictions;
 mod hardening;
 mod karpenter;
 mod kit;
+mod probe_benchmark;
 mod releases;
 mod reporters;
 mod restrictions;
