@@ -32,8 +32,8 @@ pub async fn measure(size: Size, costs: &mut Costs) {
     let created = plane.admin().post("/api/v1/nodes", &node).await;
     created.expect("a node");
     let servers = ProbedWorkers::new(free_port());
-    // A rollout needs new addresses, and KWOK skips some.
-    for _ in 0..3 * workers + 20 {
+    // A rollout needs new addresses, and KWOK uses up several for each pod.
+    for _ in 0..8 * workers + 20 {
         let _ = servers.add();
     }
     let _ = plane.shell(&format!(
