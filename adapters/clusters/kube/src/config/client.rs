@@ -66,10 +66,14 @@ pub fn build_client(mut config: Config) -> Result<Client, ConnectError> {
 /// Each idle connection uses about 40 kB of buffers on both the client and the server, so they are
 /// closed soon. Their number is not limited: responses arrive in bursts, and closing connections
 /// between bursts would cost the server a TLS handshake for each of the next requests.
-fn pooled_client(config: Config) -> kube::Result<Client> {
+fn pooled_client(mut config: Config) -> kube::Result<Client> {
     if config.proxy_url.is_some() {
         // Leave proxy connections to kube's default client.
         return Client::try_from(config);
+    }
+    if config.cluster_url.scheme_str() == Some("http") {
+        // Otherwise kube reads the system's trust store, and fails if there is none.
+        config.root_cert.get_or_insert_default();
     }
     let mut tcp = HttpConnector::new();
     tcp.enforce_http(false);
