@@ -1,0 +1,71 @@
+//! Reads the virtual clocks without a system call, and prints a thread's backtrace for the kernel.
+//!
+//! No program links this library. The kernel names it in `LD_PRELOAD` for the processes that it starts.
+//! A program that ignores it, such as a static one, is only slower and has no backtraces.
+
+#![cfg(supported)]
+#![allow(
+    unsafe_code,
+    reason = "it defines a function of libc, and handles a signal"
+)]
+
+mod interface;
+
+use std::{
+    backtrace::Backtrace,
+    ffi::{c_int, c_long},
+    io::{self, Write as _},
+    sync::atomic::{AtomicU32, AtomicU64, Ordering::Relaxed},
+};
+
+const SYS_CLOCK_GETTIME: c_long = 228;
+/// One in this many reads of a clock is a system call, so that a loop on the clock gives up its turn.
+const CALL_INTERVAL: u32 = 32;
+
+/// The seconds and nanoseconds of the clocks 0 and 1. The kernel writes them while no thread runs.
+static CLOCKS: [[AtomicU64; 2]; 2] = [const { [const { AtomicU64::new(0) }; 2] }; 2];
+
+unsafe extern "C" {
+    fn signal(number: c_int, handler: extern "C" fn(c_int)) -> usize;
+    fn syscall(number: c_long, ...) -> c_long;
+    safe fn _exit(code: c_int) -> !;
+}
+
+/// The loader calls this function before the program's `main`.
+#[used]
+#[unsafe(link_section = ".init_array")]
+static INSTALL: extern "C" fn() = install;
+
+extern "C" fn install() {
+    // SAFETY: The kernel writes only to `CLOCKS`, which is never freed.
+    unsafe { syscall(SYS_CLOCK_GETTIME, interface::SUBSCRIPTION, CLOCKS.as_ptr()) };
+    // SAFETY: The handler allocates, which may deadlock or crash a thread that it interrupts in the
+    // allocator. The kernel sends the signal only to a process that has failed, and then kills it.
+    unsafe { signal(interface::BACKTRACE, print_backtrace) };
+}
+
+#[unsafe(no_mangle)]
+unsafe extern "C" fn clock_gettime(id: c_int, output: *mut [u64; 2]) -> c_int {
+    static READS: AtomicU32 = AtomicU32::new(0);
+    let time = CLOCKS
+        .get(id as usize)
+        .map(|it| it.each_ref().map(|it| it.load(Relaxed)));
+    // Another library may read a clock before `install` has run.
+    match time
+        .filter(|time| time[0] > 0 && !READS.fetch_add(1, Relaxed).is_multiple_of(CALL_INTERVAL))
+    {
+        Some(time) => {
+            // SAFETY: The caller passes a pointer to a `timespec`.
+            unsafe { output.write(time) };
+            0
+        }
+        // SAFETY: The call has the contract of this function.
+        None => unsafe { syscall(SYS_CLOCK_GETTIME, id, output) as c_int },
+    }
+}
+
+extern "C" fn print_backtrace(_: c_int) {
+    let backtrace = Backtrace::force_capture().to_string();
+    drop(io::stderr().write_all(backtrace.as_bytes()));
+    _exit(1)
+}

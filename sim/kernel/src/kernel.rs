@@ -1,0 +1,205 @@
+//! Starts, signals and ends the processes, and gives them their turns.
+
+use crate::{Command, Millis, Network, process::Process};
+use fastrand::Rng;
+use std::{
+    collections::{BTreeMap, VecDeque},
+    io,
+    net::Ipv4Addr,
+    path::PathBuf,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
+
+/// The monotonic time at the start of a run. It is large, because programs subtract from an `Instant`.
+const UPTIME: Duration = Duration::from_secs(1_000_000);
+
+/// The settings of a [`Kernel`].
+#[derive(Clone, Debug)]
+pub struct Config {
+    /// Determines the order of the threads, the latencies and all random bytes.
+    pub seed: u64,
+    /// The longest time that a packet takes between two hosts, which is at least 1.
+    pub max_latency: Millis,
+    /// The time of day at the start of the run.
+    pub epoch: SystemTime,
+    /// The real directory in which each process gets a directory of its own.
+    pub directory: PathBuf,
+    /// The names that all hosts can resolve.
+    pub names: Vec<(String, Ipv4Addr)>,
+    /// A path that is no file. Each time that a process opens it, it gets a new [`Stream::Opened`].
+    pub output_path: PathBuf,
+    /// The real time for which a thread may compute or block without a simulated call.
+    pub max_turn: Duration,
+    /// The number of calls that a process may make while no time passes.
+    pub max_calls: u64,
+}
+
+/// Something that a process has done.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Event {
+    /// It has written to a stream, and has made no other call since.
+    Output(Stream, Vec<u8>),
+    /// It has ended.
+    Exited {
+        /// The exit code, or 128 plus the number of a fatal signal.
+        code: i32,
+    },
+    /// It has done something that cannot be simulated, and was killed.
+    Failed {
+        /// What it has done, as a clause without a subject.
+        reason: String,
+        /// The backtrace of the thread, or nothing if the thread could not print it.
+        backtrace: String,
+    },
+}
+
+/// An output of a process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Stream {
+    /// Its standard output.
+    Stdout,
+    /// Its standard error.
+    Stderr,
+    /// [`Config::output_path`], with a number that is unique in the run.
+    Opened(u32),
+}
+
+/// A set of hosts, each of which runs at most one process. Dropping it kills them.
+pub struct Kernel {
+    processes: BTreeMap<Ipv4Addr, Process>,
+    machine: Machine,
+}
+
+/// The state that the calls of all processes share.
+pub(crate) struct Machine {
+    pub config: Config,
+    pub now: Millis,
+    pub rng: Rng,
+    pub network: Network,
+    pub events: VecDeque<(Ipv4Addr, Event)>,
+    /// The number of [`Stream::Opened`] so far.
+    pub streams: u32,
+    /// A thread that could continue gives up its turn at one in this many calls.
+    pub switch_interval: u32,
+    /// A hash of all calls so far.
+    pub digest: u64,
+}
+
+impl Machine {
+    pub fn clock(&self, id: i32) -> Duration {
+        match id {
+            libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI => {
+                (self.time_of_day().duration_since(UNIX_EPOCH)).unwrap_or_default()
+            }
+            _ => UPTIME + Duration::from_millis(self.now),
+        }
+    }
+
+    pub fn time_of_day(&self) -> SystemTime {
+        self.config.epoch + Duration::from_millis(self.now)
+    }
+}
+
+impl Kernel {
+    /// Creates a kernel without processes, at time 0.
+    #[must_use]
+    pub fn new(config: Config) -> Self {
+        let mut rng = Rng::with_seed(config.seed);
+        let machine = Machine {
+            now: 0,
+            network: Network::new(rng.fork(), config.max_latency),
+            events: VecDeque::new(),
+            streams: 0,
+            // Some races need frequent switches, and others need one thread to get far ahead.
+            switch_interval: [2, 8, 64][rng.usize(..3)],
+            digest: 0,
+            rng,
+            config,
+        };
+        let processes = BTreeMap::new();
+        Self { processes, machine }
+    }
+
+    /// Starts a process, after it has killed the host's previous one.
+    ///
+    /// # Errors
+    /// Fails if the program cannot be executed, or if Linux lacks or forbids a feature.
+    pub fn spawn(&mut self, command: &Command) -> io::Result<()> {
+        self.kill(command.host);
+        self.machine.network.add_host(command.host);
+        let process = Process::spawn(command, &mut self.machine)?;
+        self.processes.insert(command.host, process);
+        Ok(())
+    }
+
+    /// Kills the host's process, closes its sockets, and deletes its directory.
+    pub fn kill(&mut self, host: Ipv4Addr) {
+        self.remove(host);
+        self.machine.events.retain(|(source, _)| *source != host);
+    }
+
+    fn remove(&mut self, host: Ipv4Addr) {
+        if let Some(mut process) = self.processes.remove(&host) {
+            process.descriptors.close_all(&mut self.machine.network);
+        }
+    }
+
+    /// Sends SIGTERM. Like the first process of a container, one without a handler ignores it.
+    pub fn terminate(&mut self, host: Ipv4Addr) {
+        if let Some(process) = self.processes.get_mut(&host) {
+            process.signal(None, libc::SIGTERM);
+        }
+    }
+
+    /// Stops the threads of some hosts, and lets the others run. All sockets still receive.
+    pub fn freeze(&mut self, is_frozen: impl Fn(Ipv4Addr) -> bool) {
+        for (host, process) in &mut self.processes {
+            process.is_frozen = is_frozen(*host);
+        }
+    }
+
+    /// Returns the network, in which the caller can run a host of its own.
+    pub fn network(&mut self) -> &mut Network {
+        &mut self.machine.network
+    }
+
+    /// Returns a hash of all calls so far and of their order, which is the same if a run repeats.
+    #[must_use]
+    pub fn digest(&self) -> u64 {
+        self.machine.digest
+    }
+
+    /// Returns when a thread can next run, or a packet arrives.
+    #[must_use]
+    pub fn next_due(&self) -> Option<Millis> {
+        let Machine { now, network, .. } = &self.machine;
+        let processes = self.processes.iter().filter(|(_, it)| !it.is_frozen);
+        let processes = processes.filter_map(|(host, process)| match network.has_change(*host) {
+            true => Some(*now),
+            false => process.next_due(),
+        });
+        let event = self.machine.events.front().map(|_| *now);
+        let next = processes.chain(network.next_due()).chain(event).min();
+        next.map(|at| at.max(*now))
+    }
+
+    /// Sets the time, unless it is already later.
+    pub fn advance(&mut self, now: Millis) {
+        self.machine.now = self.machine.now.max(now);
+        self.machine.network.advance(self.machine.now);
+    }
+
+    /// Runs threads until the next event. Returns `None` once all of them wait.
+    pub fn run(&mut self) -> Option<(Ipv4Addr, Event)> {
+        // Packets take time, so processes cannot affect each other, and their order does not matter.
+        for (host, process) in self.processes.iter_mut().filter(|(_, it)| !it.is_frozen) {
+            if let Err(end) = process.run(&mut self.machine) {
+                let host = *host;
+                self.remove(host);
+                self.machine.events.push_back((host, end));
+                break;
+            }
+        }
+        self.machine.events.pop_front()
+    }
+}

@@ -1,0 +1,330 @@
+//! One process: chooses the thread that runs next, and takes it from one call to the next.
+
+use crate::{
+    Command, Event, Millis, Stream,
+    calls::{self, Stop},
+    descriptors::Descriptors,
+    directory::Directory,
+    kernel::Machine,
+    sys::{BACKTRACE, Call, Reply, Silence, Tracee},
+};
+use std::{
+    collections::BTreeMap,
+    hash::{DefaultHasher, Hash as _, Hasher as _},
+    io,
+    net::Ipv4Addr,
+    num::NonZeroU64,
+    path::PathBuf,
+    time::Duration,
+};
+use syscalls::{Errno, Sysno};
+
+/// The id of each process, and of its main thread.
+pub const PID: u32 = 1;
+/// The limits for printing a backtrace, which reads the program's symbols.
+const BACKTRACE_TURN: Duration = Duration::from_secs(60);
+const BACKTRACE_CALLS: usize = 100_000;
+
+pub struct Process {
+    // The process must end before its directory is deleted.
+    pub tracee: Tracee,
+    pub directory: Directory,
+    pub host: Ipv4Addr,
+    pub hostname: String,
+    /// The text that replaces each of these files of the machine.
+    pub files: BTreeMap<PathBuf, String>,
+    pub speed: Option<NonZeroU64>,
+    /// Whether the loader has read its libraries, which takes no time.
+    pub is_loaded: bool,
+    pub descriptors: Descriptors,
+    /// The threads that have stopped at a call, in the order of their creation.
+    pub threads: Vec<Thread>,
+    pub is_frozen: bool,
+    /// The id of the thread that ran last, unless it has given up its turn.
+    pub current: Option<u32>,
+    /// The address at which the preloaded library reads the clocks.
+    pub clocks: Option<u64>,
+    threads_created: u32,
+    /// The time of the last call, and the number of calls at that time.
+    calls: (Millis, u64),
+}
+
+pub struct Thread {
+    /// The id that the program sees.
+    pub id: u32,
+    pub call: Call,
+    /// The reply to the call, once that has been executed.
+    pub reply: Option<Reply>,
+    /// A thread that waits for nothing can run. Without a reply, its call is then executed again.
+    pub wait: Option<Wait>,
+    /// When the call's wait ends at the latest.
+    pub deadline: Option<Millis>,
+    /// The signals that it handles after this call.
+    pub signals: Vec<i32>,
+    /// The address of the word that is cleared and woken when it exits, for `join`.
+    pub exit_word: u64,
+    /// The time that it has yet to spend on what it has read, in microseconds.
+    pub backlog: u64,
+    /// The number of its sleeps of 1 ms since it last did anything else but read a clock.
+    pub naps: u32,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Wait {
+    /// A change of any descriptor.
+    Io,
+    Futex(u64),
+    Time,
+}
+
+impl Process {
+    pub fn spawn(command: &Command, machine: &mut Machine) -> io::Result<Self> {
+        let now = machine.time_of_day();
+        let mut directory = Directory::create(&machine.config.directory, now)?;
+        for (path, text) in &command.files {
+            directory.add_file(path, text, now)?;
+        }
+        let random = machine.rng.u128(..).to_ne_bytes();
+        let mut process = Self {
+            tracee: Tracee::spawn(command, directory.path(), random)?,
+            directory,
+            host: command.host,
+            hostname: command.hostname.clone(),
+            files: command.system_files(&machine.config.names),
+            speed: command.speed,
+            is_loaded: false,
+            descriptors: Descriptors::new(),
+            threads: Vec::new(),
+            is_frozen: false,
+            current: None,
+            clocks: None,
+            threads_created: 0,
+            calls: (0, 0),
+        };
+        let started = process.receive(process.tracee.main_thread(), 0, machine.config.max_turn);
+        started.map_err(|_| io::Error::other("it has made no system call"))?;
+        Ok(process)
+    }
+
+    /// Returns when a thread can next run by itself.
+    pub fn next_due(&self) -> Option<Millis> {
+        let threads = self.threads.iter();
+        (threads.filter_map(|it| it.wait.map_or(Some(0), |_| it.deadline))).min()
+    }
+
+    /// Runs threads until there is an event, or all of them wait. The error ends the process.
+    pub fn run(&mut self, machine: &mut Machine) -> Result<(), Event> {
+        while machine.events.is_empty() {
+            if machine.network.take_change(self.host) {
+                self.wake_io();
+            }
+            let Some(index) = self.choose(machine) else {
+                break;
+            };
+            let (thread, config) = (self.threads[index].id, &machine.config);
+            if self.calls.0 != machine.now {
+                self.calls = (machine.now, 0);
+                self.update_clocks(machine);
+            }
+            self.calls.1 += 1;
+            let stepped = match self.calls.1 > config.max_calls {
+                true => Err(End::Unsimulated(format!(
+                    "spins: it has made {} system calls without waiting",
+                    config.max_calls
+                ))),
+                false => self.step(index, machine),
+            };
+            stepped.map_err(|end| self.explain(thread, end, machine))?;
+        }
+        Ok(())
+    }
+
+    pub fn update_clocks(&self, machine: &Machine) {
+        let times = [libc::CLOCK_REALTIME, libc::CLOCK_MONOTONIC].map(|id| machine.clock(id));
+        let words = times.map(|it| [it.as_secs(), it.subsec_nanos().into()].map(u64::to_ne_bytes));
+        if let Some(address) = self.clocks {
+            // If the process has ended, its next step says so.
+            _ = (self.tracee).write(address, words.as_flattened().as_flattened());
+        }
+    }
+
+    fn choose(&mut self, machine: &mut Machine) -> Option<usize> {
+        let is_due =
+            |it: &Thread| it.wait.is_none() || it.deadline.is_some_and(|at| at <= machine.now);
+        let due = Vec::from_iter((0..self.threads.len()).filter(|it| is_due(&self.threads[*it])));
+        let current = due
+            .iter()
+            .find(|it| Some(self.threads[**it].id) == self.current);
+        let index = match current {
+            Some(current) if machine.rng.u32(..machine.switch_interval) > 0 => *current,
+            _ => *machine.rng.choice(&due)?,
+        };
+        self.current = Some(self.threads[index].id);
+        Some(index)
+    }
+
+    /// Executes a thread's call and, unless it must wait, runs the thread until its next one.
+    fn step(&mut self, index: usize, machine: &mut Machine) -> Result<(), End> {
+        let (call, limit) = (self.threads[index].call, machine.config.max_turn);
+        let mut hasher = DefaultHasher::new();
+        let id = self.threads[index].id;
+        (machine.digest, machine.now, self.host, id, call.number).hash(&mut hasher);
+        machine.digest = hasher.finish();
+
+        self.threads[index].wait = None;
+        let reply = match self.threads[index].reply.take() {
+            Some(reply) => reply,
+            None => match calls::execute(self, index, machine) {
+                Ok(value) => Reply::Return(Ok(value)),
+                Err(Stop::Error(error)) => Reply::Return(Err(error)),
+                Err(Stop::Continue) => Reply::Continue,
+                Err(Stop::Wait) => return Ok(()),
+                Err(Stop::Exit(code)) => return Err(End::Silence(Silence::Exited(code))),
+                Err(Stop::Unsimulated(reason)) => return Err(End::Unsimulated(reason)),
+            },
+        };
+        let thread = &mut self.threads[index];
+        if thread.backlog >= 1000 {
+            thread.deadline = Some(machine.now + thread.backlog / 1000);
+            (thread.wait, thread.reply) = (Some(Wait::Time), Some(reply));
+            thread.backlog %= 1000;
+            return Ok(());
+        }
+        thread.deadline = None;
+        for signal in thread.signals.drain(..) {
+            self.tracee.signal(call.tid, signal);
+        }
+        self.tracee.reply(&call, reply);
+
+        match (Sysno::new(call.number as usize), reply) {
+            (Some(Sysno::exit), _) => {
+                let word = self.threads.remove(index).exit_word;
+                self.tracee.wait_until_cleared(word);
+                self.wake_futex(word, usize::MAX, machine);
+                Ok(())
+            }
+            // A new thread makes a call before it runs any of the program's code.
+            (Some(Sysno::clone), Reply::Continue) => {
+                let [_, _, _, exit_word, ..] = call.args;
+                self.receive(call.tid, exit_word, limit)?;
+                self.receive(call.tid, exit_word, limit)
+            }
+            _ => self.receive(call.tid, 0, limit),
+        }
+    }
+
+    /// Waits for a call, which may be the first of a new thread with this `exit_word`.
+    fn receive(&mut self, running: u32, exit_word: u64, limit: Duration) -> Result<(), End> {
+        let call = self.tracee.receive(running, limit).map_err(End::Silence)?;
+        if let Some(thread) = self.threads.iter_mut().find(|it| it.call.tid == call.tid) {
+            thread.call = call;
+            return Ok(());
+        }
+        self.threads.push(Thread {
+            id: PID + self.threads_created,
+            call,
+            reply: None,
+            wait: None,
+            deadline: None,
+            signals: Vec::new(),
+            exit_word,
+            backlog: 0,
+            naps: 0,
+        });
+        self.threads_created += 1;
+        Ok(())
+    }
+
+    /// Lets the threads that wait for descriptors check them again.
+    pub fn wake_io(&mut self) {
+        for thread in &mut self.threads {
+            thread.wait.take_if(|wait| *wait == Wait::Io);
+        }
+    }
+
+    /// Wakes up to `limit` threads that wait for a futex, and returns their number.
+    pub fn wake_futex(&mut self, address: u64, limit: usize, machine: &mut Machine) -> usize {
+        let threads = self.threads.iter_mut();
+        let mut waiters =
+            Vec::from_iter(threads.filter(|it| it.wait == Some(Wait::Futex(address))));
+        machine.rng.shuffle(&mut waiters);
+        waiters.truncate(limit);
+        for waiter in &mut waiters {
+            (waiter.wait, waiter.reply) = (None, Some(Reply::Return(Ok(0))));
+        }
+        waiters.len()
+    }
+
+    /// Sends a signal to the thread with this id, or else to the process.
+    pub fn signal(&mut self, id: Option<u32>, signal: i32) {
+        let tracee = &self.tracee;
+        let is_in = |thread: &Thread, set| tracee.has_signal_in(thread.call.tid, set, signal);
+        let receiver = match id {
+            Some(id) => self.threads.iter_mut().find(|it| it.id == id),
+            // A thread that computes would handle the signal only afterward.
+            None => (self.threads.iter_mut().filter(|it| is_in(it, "SigCgt")))
+                .min_by_key(|it| (is_in(it, "SigBlk"), it.reply.is_some())),
+        };
+        let Some(thread) = receiver else {
+            return;
+        };
+        // Only a handler interrupts a call.
+        if !is_in(thread, "SigCgt") || is_in(thread, "SigBlk") {
+            return tracee.signal(thread.call.tid, signal);
+        }
+        thread.signals.push(signal);
+        if thread.reply.is_none() {
+            thread.wait = None;
+        }
+    }
+
+    fn explain(&mut self, thread: u32, end: End, machine: &mut Machine) -> Event {
+        let limit = machine.config.max_turn;
+        let (reason, is_stopped) = match end {
+            End::Silence(Silence::Exited(code)) => return Event::Exited { code },
+            End::Silence(Silence::Spins) => {
+                let reason = format!("spins: it has computed for {limit:?} without a system call");
+                (reason, false)
+            }
+            End::Silence(Silence::Blocks) => {
+                let reason = format!("has waited for {limit:?} in a call that is not simulated");
+                (reason, false)
+            }
+            End::Unsimulated(reason) => (reason, true),
+        };
+        let index = self.threads.iter().position(|it| it.id == thread);
+        let backtrace = index.map(|index| self.backtrace(index, is_stopped, machine));
+        let backtrace = backtrace.unwrap_or_default();
+        Event::Failed { reason, backtrace }
+    }
+
+    /// Makes a thread print its backtrace, while no other one runs.
+    fn backtrace(&mut self, index: usize, is_stopped: bool, machine: &mut Machine) -> String {
+        let (call, earlier) = (self.threads[index].call, machine.events.len());
+        self.tracee.signal(call.tid, BACKTRACE);
+        if is_stopped {
+            self.tracee.reply(&call, Reply::Return(Err(Errno::ENOSYS)));
+        }
+        self.speed = None;
+        machine.config.max_turn = BACKTRACE_TURN;
+        if self.receive(call.tid, 0, BACKTRACE_TURN).is_ok() {
+            let thread = &mut self.threads[index];
+            (thread.reply, thread.backlog) = (None, 0);
+            for _ in 0..BACKTRACE_CALLS {
+                if self.step(index, machine).is_err() || machine.events.len() > earlier {
+                    break;
+                }
+            }
+        }
+        match machine.events.drain(earlier..).next() {
+            Some((_, Event::Output(Stream::Stderr, text))) => String::from_utf8_lossy(&text).into(),
+            _ => String::new(),
+        }
+    }
+}
+
+/// The reason why a process cannot continue.
+enum End {
+    Silence(Silence),
+    Unsimulated(String),
+}

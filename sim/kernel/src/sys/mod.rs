@@ -1,0 +1,260 @@
+//! Controls a real process: receives its system calls, answers them, and accesses its memory.
+
+#![allow(unsafe_code, reason = "std has no seccomp, ptrace or pidfd")]
+
+mod filter;
+#[path = "../../preload/interface.rs"]
+mod interface;
+mod spawn;
+
+pub use interface::{BACKTRACE, SUBSCRIPTION};
+
+use std::{
+    fs::{self, File},
+    io::{self, Write as _},
+    mem,
+    os::{
+        fd::{AsRawFd as _, FromRawFd as _, OwnedFd},
+        unix::fs::FileExt as _,
+    },
+    path::PathBuf,
+    thread,
+    time::Duration,
+};
+use syscalls::{Errno, Sysno, syscall};
+
+/// How often the wait for a call checks that its thread makes progress.
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+/// The unit of the CPU times in `/proc`.
+const CLOCK_TICK: Duration = Duration::from_millis(10);
+
+/// A process whose threads stop at their system calls. Dropping it kills the process.
+pub struct Tracee {
+    pid: i32,
+    /// Becomes readable when the process has ended.
+    pidfd: OwnedFd,
+    listener: OwnedFd,
+    memory: File,
+    /// The auxiliary vector, as the process has received it.
+    pub auxv: Vec<u8>,
+    is_reaped: bool,
+}
+
+/// A system call at which a thread has stopped.
+#[derive(Clone, Copy)]
+pub struct Call {
+    id: u64,
+    /// The thread's real id.
+    pub tid: u32,
+    pub number: i32,
+    pub args: [u64; 6],
+}
+
+#[derive(Clone, Copy)]
+pub enum Reply {
+    Return(Result<u64, Errno>),
+    /// Linux executes the call.
+    Continue,
+}
+
+/// The reason why no call has arrived.
+pub enum Silence {
+    /// The process has ended with this code, which is 128 plus the number of a fatal signal.
+    Exited(i32),
+    Spins,
+    /// The thread waits in a call that Linux executes.
+    Blocks,
+}
+
+impl Tracee {
+    /// Waits for the next call of any thread. `tid` is the thread that is running.
+    pub fn receive(&mut self, tid: u32, limit: Duration) -> Result<Call, Silence> {
+        // The limits count CPU time and sleep, so that a busy machine exceeds neither.
+        let (mut first_cpu_time, mut asleep) = (None, Duration::ZERO);
+        loop {
+            let [has_call, has_ended] = self.poll();
+            if has_ended {
+                return Err(Silence::Exited(self.reap()));
+            } else if has_call {
+                match self.take_call() {
+                    Some(call) => return Ok(call),
+                    None => continue,
+                }
+            }
+            let (is_asleep, cpu_time) = self.activity(tid).unwrap_or_default();
+            asleep += CHECK_INTERVAL * u32::from(is_asleep);
+            if cpu_time.saturating_sub(*first_cpu_time.get_or_insert(cpu_time)) >= limit {
+                return Err(Silence::Spins);
+            } else if asleep >= limit {
+                return Err(Silence::Blocks);
+            }
+        }
+    }
+
+    fn poll(&self) -> [bool; 2] {
+        let mut entries = [&self.listener, &self.pidfd].map(|it| libc::pollfd {
+            fd: it.as_raw_fd(),
+            events: libc::POLLIN,
+            revents: 0,
+        });
+        // SAFETY: The pointer is to two entries.
+        unsafe { libc::poll(entries.as_mut_ptr(), 2, CHECK_INTERVAL.as_millis() as i32) };
+        // The listener hangs up when the process ends, and may do so first.
+        let [listener, pidfd] = entries.map(|it| it.revents);
+        let has_ended = pidfd != 0 || listener & libc::POLLHUP != 0;
+        [listener & libc::POLLIN != 0, has_ended]
+    }
+
+    /// Returns `None` if a signal has interrupted the call.
+    fn take_call(&self) -> Option<Call> {
+        // SAFETY: The structure consists of integers.
+        let mut call: libc::seccomp_notif = unsafe { mem::zeroed() };
+        // SAFETY: The request takes this structure.
+        unsafe { self.request(libc::SECCOMP_IOCTL_NOTIF_RECV, &raw mut call) }.ok()?;
+        Some(Call {
+            id: call.id,
+            tid: call.pid,
+            number: call.data.nr,
+            args: call.data.args,
+        })
+    }
+
+    /// Lets a thread run. If its process has ended, the next [`receive`](Self::receive) says so.
+    pub fn reply(&self, call: &Call, reply: Reply) {
+        let (val, error, flags) = match reply {
+            Reply::Return(Ok(value)) => (value as i64, 0, 0),
+            Reply::Return(Err(error)) => (0, -error.into_raw(), 0),
+            Reply::Continue => (0, 0, libc::SECCOMP_USER_NOTIF_FLAG_CONTINUE as u32),
+        };
+        let mut response = libc::seccomp_notif_resp {
+            id: call.id,
+            val,
+            error,
+            flags,
+        };
+        // SAFETY: The request takes this structure.
+        _ = unsafe { self.request(libc::SECCOMP_IOCTL_NOTIF_SEND, &raw mut response) };
+    }
+
+    /// Opens a file with this content in the process that has stopped at `call`.
+    pub fn add_file(&self, call: &Call, content: &[u8]) -> Result<u64, Errno> {
+        let file = file_with(content).map_err(|_| Errno::EMFILE)?;
+        let mut request = libc::seccomp_notif_addfd {
+            id: call.id,
+            flags: 0,
+            srcfd: file.as_raw_fd() as u32,
+            newfd: 0,
+            newfd_flags: 0,
+        };
+        // SAFETY: The request takes this structure.
+        unsafe { self.request(libc::SECCOMP_IOCTL_NOTIF_ADDFD, &raw mut request) }
+    }
+
+    /// # Safety
+    /// `argument` must be what the listener expects for `request`.
+    unsafe fn request<T>(&self, request: libc::Ioctl, argument: *mut T) -> Result<u64, Errno> {
+        loop {
+            // SAFETY: The caller guarantees it.
+            match unsafe { syscall!(Sysno::ioctl, self.listener.as_raw_fd(), request, argument) } {
+                Err(Errno::EINTR) => {}
+                result => return result.map(|it| it as u64),
+            }
+        }
+    }
+
+    /// Sends a signal, which a stopped thread handles after its reply.
+    pub fn signal(&self, tid: u32, signal: i32) {
+        // SAFETY: The call takes no pointers. The id is this process's until it is reaped.
+        _ = unsafe { syscall!(Sysno::tgkill, self.pid, tid, signal) };
+    }
+
+    /// Returns whether a signal is in one of a thread's sets, such as `SigBlk`.
+    pub fn has_signal_in(&self, tid: u32, set: &str, signal: i32) -> bool {
+        let status = fs::read_to_string(self.path(&format!("task/{tid}/status")));
+        let status = status.unwrap_or_default();
+        let mask = status.lines().find_map(|line| line.strip_prefix(set));
+        let mask = mask.and_then(|it| u64::from_str_radix(it[1..].trim(), 16).ok());
+        mask.is_some_and(|mask| mask >> (signal - 1) & 1 == 1)
+    }
+
+    /// Waits until Linux has cleared the word at `address`, as it does when a thread has exited.
+    pub fn wait_until_cleared(&self, address: u64) {
+        let mut word = [0; 4];
+        while self.read(address, &mut word).is_ok() && word != [0; 4] {
+            thread::yield_now();
+        }
+    }
+
+    pub fn read(&self, address: u64, buffer: &mut [u8]) -> Result<(), Errno> {
+        (self.memory.read_exact_at(buffer, address)).map_err(|_| Errno::EFAULT)
+    }
+
+    /// Reads up to the end of the mapping, and returns the number of bytes.
+    pub fn read_some(&self, address: u64, buffer: &mut [u8]) -> Result<usize, Errno> {
+        (self.memory.read_at(buffer, address)).map_err(|_| Errno::EFAULT)
+    }
+
+    pub fn write(&self, address: u64, bytes: &[u8]) -> Result<(), Errno> {
+        (self.memory.write_all_at(bytes, address)).map_err(|_| Errno::EFAULT)
+    }
+
+    pub fn main_thread(&self) -> u32 {
+        self.pid as u32
+    }
+
+    /// Returns the path of an entry of the process in `/proc`.
+    pub fn path(&self, entry: &str) -> PathBuf {
+        format!("/proc/{}/{entry}", self.pid).into()
+    }
+
+    /// Returns whether a thread sleeps, and its CPU time.
+    fn activity(&self, tid: u32) -> Option<(bool, Duration)> {
+        let stat = fs::read_to_string(self.path(&format!("task/{tid}/stat"))).ok()?;
+        let fields = Vec::from_iter(stat.rsplit_once(") ")?.1.split(' '));
+        let ticks = |index: usize| fields.get(index)?.parse::<u32>().ok();
+        Some((fields[0] == "S", CLOCK_TICK * (ticks(11)? + ticks(12)?)))
+    }
+
+    fn reap(&mut self) -> i32 {
+        self.is_reaped = true;
+        let status = wait(self.pid);
+        match libc::WIFEXITED(status) {
+            true => libc::WEXITSTATUS(status),
+            false => 128 + libc::WTERMSIG(status),
+        }
+    }
+}
+
+impl Drop for Tracee {
+    fn drop(&mut self) {
+        if !self.is_reaped {
+            kill(self.pid);
+        }
+    }
+}
+
+/// Kills and reaps a child.
+fn kill(pid: i32) {
+    // SAFETY: The call takes no pointers.
+    unsafe { libc::kill(pid, libc::SIGKILL) };
+    wait(pid);
+}
+
+/// Returns the next status of a child.
+fn wait(pid: i32) -> i32 {
+    let mut status = 0;
+    // SAFETY: `status` is valid for writing.
+    while unsafe { syscall!(Sysno::wait4, pid, &raw mut status, 0, 0) } == Err(Errno::EINTR) {}
+    status
+}
+
+/// Returns a file that exists only in memory.
+fn file_with(content: &[u8]) -> io::Result<File> {
+    // SAFETY: The name is a C string.
+    let descriptor = unsafe { syscall!(Sysno::memfd_create, c"file".as_ptr(), libc::MFD_CLOEXEC) }?;
+    // SAFETY: The descriptor is new, so nothing else owns it.
+    let mut file = unsafe { File::from_raw_fd(descriptor as i32) };
+    file.write_all(content)?;
+    io::Seek::rewind(&mut file)?;
+    Ok(file)
+}
