@@ -5,7 +5,12 @@ use std::{env, path::Path, process::Command};
 fn main() {
     println!("cargo::rerun-if-changed=preload");
     println!("cargo::rustc-check-cfg=cfg(seeded)");
+    println!("cargo::rustc-check-cfg=cfg(programs)");
     let variable = |name: &str| env::var(name).unwrap_or_default();
+    if variable("CARGO_FEATURE_PROGRAMS") == "1" && variable("TARGET") == "x86_64-unknown-linux-gnu"
+    {
+        println!("cargo::rustc-cfg=programs");
+    }
     let is_supported = variable("CARGO_CFG_TARGET_OS") == "linux"
         && variable("CARGO_CFG_TARGET_ENV") == "gnu"
         && matches!(&*variable("CARGO_CFG_TARGET_ARCH"), "x86_64" | "aarch64")

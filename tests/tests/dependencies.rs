@@ -86,7 +86,11 @@ fn dependencies_point_inwards() {
         // These take the items that the facade does not export from the crates behind it.
         ("import", "evenkeel api port file operator".to_owned()),
         ("sim", "evenkeel api backend file runtime".to_owned()),
-        ("testing", "evenkeel sim port".to_owned()),
+        ("kernel", String::new()),
+        (
+            "testing",
+            "evenkeel sim port runtime fake kernel".to_owned(),
+        ),
         (
             "cli",
             "evenkeel import api driver file operator runtime".to_owned(),

@@ -13,7 +13,7 @@ use super::{
     published::Publisher,
     record::{
         flight::{Recorder, Sink},
-        tee::tee,
+        tee::{simulation_sink, tee},
     },
     reporting::{
         meter::Meter,
@@ -473,7 +473,7 @@ impl FleetBuilder {
             origin: origin.filter(|_| observer.is_none()),
             ..Head::new(config.clone(), fleet.clone())
         };
-        let copy = observer.as_ref().and_then(|it| it.flight_sink());
+        let copy = (observer.as_ref()).map_or_else(simulation_sink, |it| it.flight_sink());
         let sink = tee(self.recorder, copy);
         let recorder = Recorder::begin(sink, self.record_buffer_bytes, head)?;
         let controller = Controller::new(config.clone(), fleet.clone());

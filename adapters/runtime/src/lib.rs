@@ -57,6 +57,7 @@ pub use self::{
     record::{
         flight::{Steps, open as open_record},
         redact::redacted,
+        tee::FLIGHT_ENV_VAR,
     },
     reporting::pool_waits::HireReport,
     task::{credentials::SECRET_ENV_VAR, pool_pods::PodRetention},

@@ -82,7 +82,7 @@ impl Checks {
 
     /// Returns the name under which the newest controller holds the Lease.
     pub fn holder(&self) -> String {
-        format!("driver-{}", self.controllers)
+        holder_name(self.controllers)
     }
 
     pub fn next_controller(&mut self) -> u32 {
@@ -92,6 +92,15 @@ impl Checks {
 
     pub fn take_sent(&mut self) -> Option<Sent> {
         self.sent.remove(&task::try_id()?)
+    }
+
+    /// Returns the newest of the matching actions that have no result yet.
+    #[cfg(any(feature = "link", programs))]
+    pub fn find_open(&self, matches: impl Fn(&Action) -> bool) -> Option<Sent> {
+        self.actions
+            .values()
+            .rfind(|it| matches(&it.action))
+            .cloned()
     }
 
     /// Returns whether a dropped fleet is still shutting down, which delays the end of `main`.
@@ -159,6 +168,21 @@ impl State {
                 log: &mut self.log,
             });
         }
+    }
+
+    /// Takes the name of the first fleet that a program starts, as if the test had set it.
+    #[cfg(programs)]
+    pub fn name_first_fleet(&mut self, name: &Name) {
+        if self.checks.values().all(|checks| checks.controllers == 0) {
+            self.fleet = name.clone();
+            self.checks = [(name.clone(), self.new_checks.clone())].into();
+        }
+    }
+
+    /// Returns the name under which the first fleet's next controller holds the Lease.
+    #[cfg(programs)]
+    pub fn next_holder(&self) -> String {
+        holder_name(self.checks[&self.fleet].controllers + 1)
     }
 
     /// Fails the run because the driver has not returned `limit` after the end of the faults.
@@ -449,6 +473,10 @@ impl FleetState<'_> {
             self.fail("leak", message);
         }
     }
+}
+
+fn holder_name(controller: u32) -> String {
+    format!("driver-{controller}")
 }
 
 pub(crate) fn fleet_of(pod: &Pod) -> Option<&str> {

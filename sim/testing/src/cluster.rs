@@ -3,7 +3,7 @@
 //! Unlike a `FakeCluster`, it takes the time from the run and not from its caller's runtime, and a
 //! request that was sent arrives even if its sender has timed out or crashed.
 
-#[cfg(feature = "link")]
+#[cfg(any(feature = "link", programs))]
 pub(crate) mod link;
 
 use crate::{
@@ -71,7 +71,7 @@ struct Target(Verb, Kind, fake::Verb);
 
 impl Connection {
     /// Returns the state at the current time.
-    fn state(&self) -> MutexGuard<'_, State> {
+    pub fn state(&self) -> MutexGuard<'_, State> {
         let mut state = lock(&self.state);
         if let Some(now) = state.clock.and_then(|clock| clock()) {
             state.advance(now);

@@ -192,9 +192,9 @@ impl Duties {
             Duty::Register => (
                 "registration",
                 format!(
-                    "executor {executor} is running, but was not registered within {}\nCall \
-                     `Handle::registered` when a worker connects, also to a restarted driver, or \
-                     raise `Simulation::registration_limit`.",
+                    "executor {executor} is running, but was not registered within {}\nCheck that \
+                     its worker can reach the driver. Call `Handle::registered` when a worker \
+                     connects, also to a restarted driver, or raise `Simulation::registration_limit`.",
                     seconds(self.registration_limit.0)
                 ),
             ),

@@ -5,7 +5,7 @@ use crate::shared;
 use std::{any::Any, cell::RefCell, collections::BTreeSet, fmt::Debug};
 
 /// Longer descriptions of a result are cut off.
-const MAX_RESULT_CHARS: usize = 2000;
+pub(crate) const MAX_RESULT_CHARS: usize = 2000;
 
 /// Records that this run has reached a situation, for [`Simulation::sometimes`](crate::Simulation::sometimes).
 ///

@@ -18,7 +18,11 @@ use std::{
 const LAST_EVENTS: usize = 6;
 
 const REMEDIES: &str = "\
-The code probably uses threads, `spawn_blocking` or real I/O. Replace them in the test.";
+A function probably uses threads, `spawn_blocking` or real I/O. Replace them in the test.
+A program probably reads a file that changes, or the CPU's own counters or random numbers.";
+
+/// Ends the part of a problem's message that must repeat. A spinning thread stops at any instruction.
+pub(crate) const BACKTRACE_HEADING: &str = "\nThe thread's backtrace:\n";
 
 const UNSEEDED_REMEDIES: &str = "\
 these are the usual causes and their remedies:
@@ -53,6 +57,7 @@ struct Report {
     /// The number of faults before shrinking.
     drawn: usize,
     faults: Vec<String>,
+    worker_errors: Vec<String>,
     last_events: Vec<String>,
     difference: Option<[String; 2]>,
     /// Why the runs had no seeded processes, if they had none.
@@ -108,6 +113,7 @@ impl Failure {
             token,
             drawn,
             faults: record.faults.into_iter().map(|(_, line)| line).collect(),
+            worker_errors: record.worker_errors,
             last_events: events.split_off(events.len().saturating_sub(LAST_EVENTS)),
             problem: record.problem,
             difference: found.difference,
@@ -147,6 +153,10 @@ impl Report {
             count => writeln!(f, "These faults suffice ({count} of {}):", self.drawn)?,
         }
         self.faults.iter().try_for_each(|it| writeln!(f, "{it}"))?;
+        if !self.worker_errors.is_empty() {
+            writeln!(f, "\nThe workers' last errors:")?;
+            (self.worker_errors.iter()).try_for_each(|it| writeln!(f, "{it}"))?;
+        }
         writeln!(f, "\nThe last events:")?;
         (self.last_events.iter()).try_for_each(|it| writeln!(f, "{it}"))?;
         writeln!(f, "\nReplay it, and print all events:\n  {}", self.command)?;
@@ -219,7 +229,7 @@ fn write_flight_records(flights: &[String], seed: u64) -> io::Result<Vec<PathBuf
 }
 
 /// Returns a directory inside Cargo's target directory, or else inside the temporary directory.
-fn output_directory() -> PathBuf {
+pub(crate) fn output_directory() -> PathBuf {
     let program = env::current_exe().unwrap_or_default();
     let mut directories = program.ancestors();
     let target = directories.find(|directory| directory.join("CACHEDIR.TAG").exists());

@@ -41,6 +41,9 @@
 //! - Timers are exact. A message from another process arrives after at most
 //!   [`max_latency`](Simulation::max_latency).
 //!
+//! With the feature `programs`, the driver and the workers can instead be unmodified executables, with
+//! threads, TCP and files: see `Simulation::driver_program`.
+//!
 //! `docs/library/engine-testing.md` in the repository is the manual.
 
 mod checks;
@@ -54,6 +57,8 @@ mod inject;
 mod outcome;
 mod panics;
 mod pod;
+#[cfg(programs)]
+mod programs;
 mod record;
 mod regressions;
 mod replay;

@@ -25,10 +25,20 @@ struct Inner {
     name: String,
     fleet: Name,
     group: String,
-    env: BTreeMap<String, String>,
+    host: String,
+    container: Container,
     is_terminating: AtomicBool,
     /// Unlike a `watch` channel, this wakes its waiters in a fixed order.
     sigterm: Notify,
+}
+
+/// A pod's main container, with its variables resolved as a kubelet does.
+#[cfg_attr(not(programs), allow(dead_code))]
+pub(crate) struct Container {
+    pub image: String,
+    pub command: Vec<String>,
+    pub args: Vec<String>,
+    pub env: BTreeMap<String, String>,
 }
 
 impl Pod {
@@ -60,7 +70,7 @@ impl Pod {
     /// Evenkeel adds, such as `EVENKEEL_URL`. Variables from Secrets and ConfigMaps are not set.
     #[must_use]
     pub fn env(&self, name: &str) -> Option<&str> {
-        self.0.env.get(name).map(String::as_str)
+        self.container().env.get(name).map(String::as_str)
     }
 
     /// Waits for SIGTERM, which arrives when the pod is deleted or evicted. A worker that is still
@@ -86,10 +96,20 @@ impl Pod {
             name: pod.metadata.name.clone(),
             fleet: pod_labels.get(labels::FLEET)?.as_str().into(),
             group: pod_labels.get(labels::GROUP)?.clone(),
-            env: environment(pod, manifest),
+            host: pod.status.pod_ip.clone().unwrap_or_default(),
+            container: Container::new(pod, manifest),
             is_terminating: AtomicBool::new(false),
             sigterm: Notify::new(),
         })))
+    }
+
+    /// Returns the pod's IP address.
+    pub(crate) fn host(&self) -> &str {
+        &self.0.host
+    }
+
+    pub(crate) fn container(&self) -> &Container {
+        &self.0.container
     }
 
     pub(crate) fn send_sigterm(&self) {
@@ -106,25 +126,42 @@ impl fmt::Debug for Pod {
     }
 }
 
-/// Returns the main container's variables, as a kubelet resolves them.
-fn environment(pod: &api::pod::Pod, manifest: &Value) -> BTreeMap<String, String> {
-    let containers = manifest["spec"]["containers"].as_array();
-    let main = (containers.into_iter().flatten())
-        .find(|container| container["name"].as_str() == main_container(pod));
-    let variables = main.and_then(|main| main["env"].as_array());
-    let mut env = BTreeMap::<String, String>::new();
-    for variable in variables.into_iter().flatten() {
-        let value = match variable.get("valueFrom") {
-            Some(source) => field(pod, &source["fieldRef"]["fieldPath"]),
-            None => {
-                let text = variable["value"].as_str().unwrap_or_default();
-                let lookup = |name: &str| env.get(name).map(String::as_bytes);
-                String::from_utf8(evenkeel_port::template::command::expand(text, lookup)).ok()
-            }
-        };
-        env.extend(variable["name"].as_str().map(str::to_owned).zip(value));
+impl Container {
+    fn new(pod: &api::pod::Pod, manifest: &Value) -> Self {
+        let mut containers = items(&manifest["spec"]["containers"]);
+        let main = containers.find(|it| it["name"].as_str() == main_container(pod));
+        let main = main.unwrap_or(&Value::Null);
+        let mut env = BTreeMap::new();
+        for variable in items(&main["env"]) {
+            let value = match variable.get("valueFrom") {
+                Some(source) => field(pod, &source["fieldRef"]["fieldPath"]),
+                None => Some(expand(&variable["value"], &env)),
+            };
+            env.extend(variable["name"].as_str().map(str::to_owned).zip(value));
+        }
+        let words = |field: &str| items(&main[field]).map(|it| expand(it, &env)).collect();
+        Self {
+            image: main["image"].as_str().unwrap_or_default().to_owned(),
+            command: words("command"),
+            args: words("args"),
+            env,
+        }
     }
-    env
+}
+
+fn items(array: &Value) -> impl Iterator<Item = &Value> {
+    array.as_array().into_iter().flatten()
+}
+
+fn expand(text: &Value, env: &BTreeMap<String, String>) -> String {
+    expand_text(text.as_str().unwrap_or_default(), env)
+}
+
+/// Replaces each `$(NAME)` with that variable.
+pub(crate) fn expand_text(text: &str, env: &BTreeMap<String, String>) -> String {
+    let lookup = |name: &str| env.get(name).map(String::as_bytes);
+    let expanded = evenkeel_port::template::command::expand(text, lookup);
+    String::from_utf8_lossy(&expanded).into_owned()
 }
 
 /// Returns a field of the downward API.

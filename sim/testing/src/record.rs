@@ -2,7 +2,7 @@
 
 use crate::{
     Fault,
-    failure::Problem,
+    failure::{BACKTRACE_HEADING, Problem},
     replay::Token,
     state::{Log, lock},
     trace::Line,
@@ -38,6 +38,7 @@ pub(crate) struct Record {
     pub events: Vec<Line>,
     /// The faults that had an effect. A custom fault has no kind.
     pub faults: Vec<(Option<Fault>, String)>,
+    pub worker_errors: Vec<String>,
     pub problem: Option<Problem>,
     pub reached: BTreeSet<String>,
     /// The flight record of each controller.
@@ -54,6 +55,7 @@ impl Record {
             duration: log.duration,
             events: events.map(Line::from).collect(),
             faults: log.faults,
+            worker_errors: Vec::from_iter(log.worker_errors.into_iter().map(|(_, event)| event)),
             problem: log.problem,
             reached: log.observed.reached,
             flights: flights.collect(),
@@ -86,7 +88,7 @@ impl Record {
         let [first, second] = [self, other].map(|run| match (index, &run.problem) {
             (Some(index), _) => (run.events.get(index))
                 .map_or_else(|| "the run has ended".to_owned(), Line::with_exact_time),
-            (None, Some(problem)) => problem.message.clone(),
+            (None, Some(problem)) => problem.message.split(BACKTRACE_HEADING).take(1).collect(),
             (None, None) => "the run passes".to_owned(),
         });
         (index.is_some() || first != second).then_some([first, second])

@@ -153,6 +153,7 @@ impl<'a> Run<'a> {
         let pods_changed = std::mem::take(&mut state.pods_changed);
         drop(state);
         runner::set_clock(now);
+        self.hosts.set_time(now);
         for command in commands {
             match command {
                 DriverCommand::Start => self.start_driver(now),

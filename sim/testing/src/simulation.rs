@@ -34,7 +34,7 @@ type Main<T> = Arc<dyn Fn(T) -> LocalBoxFuture<'static, Exit> + Send + Sync>;
 pub struct Simulation {
     pub(crate) fleet: Name,
     driver: Option<Main<Arc<dyn Cluster>>>,
-    worker: Main<Pod>,
+    worker: Option<Main<Pod>>,
     faults: Option<Vec<Fault>>,
     excluded: Vec<Fault>,
     pub(crate) sometimes: Vec<String>,
@@ -49,6 +49,8 @@ pub struct Simulation {
     pub(crate) threads: usize,
     #[cfg(feature = "turmoil")]
     turmoil: Option<Arc<crate::hosts::turmoil::Configure>>,
+    #[cfg(programs)]
+    pub(crate) programs: Option<crate::programs::Programs>,
 }
 
 impl Default for Simulation {
@@ -73,7 +75,7 @@ impl Simulation {
         Self {
             fleet: "sim".into(),
             driver: None,
-            worker: main(|pod: Pod| async move { pod.terminated().await }),
+            worker: None,
             faults: None,
             excluded: Vec::new(),
             sometimes: Vec::new(),
@@ -88,6 +90,8 @@ impl Simulation {
             threads: thread::available_parallelism().map_or(1, usize::from),
             #[cfg(feature = "turmoil")]
             turmoil: None,
+            #[cfg(programs)]
+            programs: None,
         }
     }
 
@@ -126,7 +130,8 @@ impl Simulation {
     }
 
     /// Fails the test unless at least one seed calls [`reached`](crate::reached) with this text. That
-    /// shows that the faults exercise a path of your engine, such as the repetition of a task.
+    /// shows that the faults exercise a path of your engine, such as the repetition of a task. A
+    /// program reaches the situation by printing a line that contains the text.
     pub fn sometimes(mut self, situation: &str) -> Self {
         self.sometimes.push(situation.to_owned());
         self
@@ -139,7 +144,7 @@ impl Simulation {
     where
         F: Future<Output: Outcome> + 'static,
     {
-        self.worker = main(worker);
+        self.worker = Some(main(worker));
         self
     }
 
@@ -329,7 +334,7 @@ impl Simulation {
         saved: &[Token],
         seeds: impl Iterator<Item = u64> + Send,
     ) -> Result<Summary, Failure> {
-        assert!(self.driver.is_some(), "call `Simulation::driver` first");
+        self.assert_has_driver();
         let is_supported = |(_, fault): &(Time, Scripted)| match fault {
             Scripted::Kind(kind) => self.supports(*kind),
             Scripted::Custom(..) => true,
@@ -344,6 +349,20 @@ impl Simulation {
         let result = search(self, saved, seeds);
         runner::end_check(&result);
         result
+    }
+
+    #[track_caller]
+    fn assert_has_driver(&self) {
+        #[cfg(programs)]
+        if let Some(programs) = &self.programs {
+            let has_functions = self.driver.is_some() || self.worker.is_some();
+            return assert!(
+                programs.driver.is_some() && !has_functions && !self.has_turmoil(),
+                "with programs, call `Simulation::driver_program`, and not `driver`, `worker` or \
+                 `turmoil`"
+            );
+        }
+        assert!(self.driver.is_some(), "call `Simulation::driver` first");
     }
 
     pub(crate) fn draw(&self, seed: u64, period: Span) -> Vec<(Time, Injection)> {
@@ -375,10 +394,18 @@ impl Simulation {
     }
 
     fn supports(&self, fault: Fault) -> bool {
-        !self.has_network() || fault != Fault::DriverPause
+        !self.has_turmoil() || fault != Fault::DriverPause
     }
 
     pub(crate) fn has_network(&self) -> bool {
+        #[cfg(programs)]
+        if self.programs.is_some() {
+            return true;
+        }
+        self.has_turmoil()
+    }
+
+    fn has_turmoil(&self) -> bool {
         #[cfg(feature = "turmoil")]
         return self.turmoil.is_some();
         #[cfg(not(feature = "turmoil"))]
@@ -386,6 +413,11 @@ impl Simulation {
     }
 
     pub(crate) fn hosts(&self, seed: u64) -> Box<dyn Hosts> {
+        #[cfg(programs)]
+        if let Some(programs) = &self.programs {
+            use crate::programs::Machines;
+            return Box::new(Machines::new(self, programs, seed, self.max_latency));
+        }
         #[cfg(feature = "turmoil")]
         if let Some(configure) = &self.turmoil {
             use crate::hosts::turmoil::Turmoil;
@@ -395,11 +427,20 @@ impl Simulation {
     }
 
     pub(crate) fn driver_main(&self, cluster: Arc<dyn Cluster>) -> LocalBoxFuture<'static, Exit> {
+        #[cfg(programs)]
+        if self.programs.is_some() {
+            return Box::pin(crate::programs::run_driver());
+        }
         self.driver.as_ref().expect("`try_check` requires a driver")(cluster)
     }
 
     pub(crate) fn worker_main(&self, pod: Pod) -> LocalBoxFuture<'static, Exit> {
-        (self.worker)(pod)
+        match &self.worker {
+            Some(worker) => worker(pod),
+            #[cfg(programs)]
+            None if self.programs.is_some() => Box::pin(crate::programs::run_worker(pod)),
+            None => Box::pin(async move { exit_of(pod.terminated().await) }),
+        }
     }
 }
 

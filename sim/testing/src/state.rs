@@ -68,6 +68,8 @@ pub(crate) struct Log {
     pub entries: Vec<Entry>,
     /// The faults that had an effect. A custom fault has no kind.
     pub faults: Vec<(Option<Fault>, String)>,
+    /// The last different lines of the workers' standard error, each as it was printed and as an event.
+    pub worker_errors: Vec<(String, String)>,
     /// The first problem, which ends the run.
     pub problem: Option<Problem>,
     /// The first report that the engine has omitted. The run continues, to see whether the engine hangs.
@@ -83,12 +85,16 @@ pub(crate) struct Log {
 
 impl Log {
     pub fn record(&mut self, at: Time, event: &str) {
+        self.record_as(Entry::Text, at, event);
+    }
+
+    pub fn record_as(&mut self, entry: fn(Time, String) -> Entry, at: Time, event: &str) {
         // Printing must not allocate, so that a replay has the same heap as the run.
         let line = line(at, event);
         if self.is_verbose {
             eprintln!("{line}");
         }
-        self.entries.push(Entry::Text(at, line));
+        self.entries.push(entry(at, line));
     }
 
     /// Fails the run, unless it has already failed. Problems with the same `key` count as the same.

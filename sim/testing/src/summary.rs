@@ -48,6 +48,8 @@ impl fmt::Display for Summary {
         let plural = if self.seeds == 1 { "" } else { "s" };
         write!(f, "{} seed{plural} passed", self.seeds)?;
         let mut faults = self.faults.iter();
-        faults.try_for_each(|(fault, count)| write!(f, ", {count} × {fault:?}"))
+        faults.try_for_each(|(fault, count)| write!(f, ", {count} × {fault:?}"))?;
+        let mut reached = self.reached.iter();
+        reached.try_for_each(|(situation, seeds)| write!(f, "\n{seeds} reached {situation:?}"))
     }
 }

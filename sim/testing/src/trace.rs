@@ -15,6 +15,9 @@ pub(crate) enum Entry {
     Input(Time, Box<Input>),
     /// The [`line()`] of a notice, a fault, or the start or the end of a process.
     Text(Time, String),
+    /// A line that serves only to compare two runs.
+    #[cfg(programs)]
+    Detail(Time, String),
 }
 
 /// An event as text.
@@ -30,6 +33,8 @@ impl From<Entry> for Line {
         let (at, text, is_input) = match entry {
             Entry::Input(at, input) => (at, line(at, &describe_input(&input)), true),
             Entry::Text(at, text) => (at, text, false),
+            #[cfg(programs)]
+            Entry::Detail(at, text) => (at, text, true),
         };
         Self { at, text, is_input }
     }

@@ -79,7 +79,7 @@ impl Workers {
                     continue;
                 };
                 state.record_worker(&worker, "starts");
-                let host = pod.status.pod_ip.clone().unwrap_or_default();
+                let host = worker.host().to_owned();
                 (changes.started).push((uid.clone(), host.clone(), worker.clone()));
                 let mut worker = Worker {
                     pod: worker,
@@ -101,7 +101,9 @@ impl Workers {
         faults.cuts.extend(state.silences.cuts.values().cloned());
         let paused_driver = state.is_driver_paused().then(|| DRIVER.to_owned());
         faults.frozen.extend(paused_driver);
-        let (victims, now) = (BTreeSet::from_iter(faults.victims()), state.now());
+        let victims = BTreeSet::from_iter(faults.victims());
+        // A frozen driver cannot talk to a worker that has recovered.
+        let now = state.end_of("pause").unwrap_or(state.now());
         for worker in self.all.values() {
             let is_able = worker.exit_code.is_none() && !victims.contains(&worker.host);
             let fleet = worker.pod.fleet().into();

@@ -10,6 +10,8 @@ mod kit;
 mod late_create;
 mod manual;
 mod processes;
+#[cfg(programs)]
+mod programs;
 mod readme;
 mod reports;
 mod runtime;

@@ -1,10 +1,15 @@
 //! Sends requests that bypass the port, with the same faults and checks.
 
 use super::{Connection, CurrentConnection, Target, Watch, observe_write};
-use crate::state::lock;
-use evenkeel::fake::{self, Kind, WatchId, World};
+use crate::{checks::Sent, state::lock};
+use evenkeel::{
+    api::labels,
+    core::{Name, output::Action},
+    fake::{self, Kind, WatchId, World},
+};
 use evenkeel_sim::test_case::Verb;
 use futures::stream::{self, BoxStream, StreamExt as _};
+use serde_json::Value;
 use std::task::Poll;
 
 /// The running driver's link to the simulated API server. Not a stable API.
@@ -43,12 +48,14 @@ impl Link {
             (_, fake::Verb::Delete) => Verb::Delete,
             (_, fake::Verb::Patch | fake::Verb::Update) => Verb::Patch,
         };
-        let (fleet, object) = (self.0.fleet.clone(), name.to_owned());
-        let sent = match verb {
-            Verb::List | Verb::Watch | Verb::Lease => None,
-            _ => self.0.state().of(&fleet).checks.take_sent(),
-        };
         let manifest = (verb == Verb::Create).then(|| serde_json::from_str(body).ok());
+        let (manifest, object) = (manifest.flatten(), name.to_owned());
+        let action = match verb {
+            Verb::List | Verb::Watch | Verb::Lease => None,
+            _ => self.action_of((kind, api_verb), name, manifest.as_ref()),
+        };
+        let (fleet, sent) = action.unzip();
+        let fleet = fleet.unwrap_or_else(|| self.0.fleet.clone());
         let describe = || {
             let text = format!(
                 "the request to {} {} {name}",
@@ -59,10 +66,46 @@ impl Link {
         };
         let target = Target(verb, kind, api_verb);
         let request = self.0.request(target, describe, move |state, is_late| {
-            let created = manifest.flatten().map(|manifest| (&*object, manifest));
+            let created = manifest.map(|manifest| (&*object, manifest));
             observe_write(state, &fleet, created, sent, is_late, execute)
         });
         request.await
+    }
+
+    /// Returns the controller's action that a write executes, with its fleet. A program's request comes
+    /// from no task of the controller, so only its object identifies it.
+    fn action_of(
+        &self,
+        target: (Kind, fake::Verb),
+        name: &str,
+        manifest: Option<&Value>,
+    ) -> Option<(Name, Sent)> {
+        use fake::Verb::{Create, Delete, Patch};
+        let label = |name: &str| manifest?["metadata"]["labels"][name].as_str();
+        self.0
+            .state()
+            .checks
+            .iter_mut()
+            .find_map(|(fleet, checks)| {
+                let is_match = |action: &Action| match (action, target) {
+                    (Action::Create { executor, .. }, (Kind::Pods, Create)) => {
+                        label(labels::FLEET) == Some(fleet)
+                            && label(labels::EXECUTOR) == Some(&executor.to_string())
+                    }
+                    (Action::Delete { executor, .. }, (Kind::Pods, Delete))
+                    | (Action::MarkFinished { executor, .. }, (Kind::Pods, Patch))
+                    | (Action::Resize { executor, .. }, (Kind::PodResize, Patch)) => {
+                        *executor.pod_name(fleet) == *name
+                    }
+                    (Action::CreateClaim { name: claim, .. }, (Kind::Claims, Create))
+                    | (Action::DeleteClaim { name: claim }, (Kind::Claims, Delete)) => {
+                        **claim == *name
+                    }
+                    _ => false,
+                };
+                let sent = checks.take_sent().or_else(|| checks.find_open(is_match))?;
+                Some((fleet.clone(), sent))
+            })
     }
 
     /// Streams the items that `poll` reads from the open watch `id`. Dropping the stream closes it.

@@ -55,13 +55,15 @@ impl HostFaults {
 
     #[cfg_attr(not(feature = "turmoil"), allow(dead_code))]
     pub fn blocks(&self, from: &str, to: &str) -> bool {
-        self.frozen.contains(from)
-            || self.frozen.contains(to)
-            || self.cuts.iter().any(|cut| {
-                let direction = cut.shape.direction;
-                direction != Direction::Incoming && cut.separates(from, to)
-                    || direction != Direction::Outgoing && cut.separates(to, from)
-            })
+        self.frozen.contains(from) || self.frozen.contains(to) || self.is_cut(from, to)
+    }
+
+    pub fn is_cut(&self, from: &str, to: &str) -> bool {
+        self.cuts.iter().any(|cut| {
+            let direction = cut.shape.direction;
+            direction != Direction::Incoming && cut.separates(from, to)
+                || direction != Direction::Outgoing && cut.separates(to, from)
+        })
     }
 }
 

@@ -30,6 +30,9 @@ pub(crate) trait Hosts {
     /// Replaces the lasting faults. The clock of a frozen host keeps advancing.
     fn set_faults(&mut self, now: Time, faults: HostFaults);
 
+    /// Announces the time of the calls that follow.
+    fn set_time(&mut self, _now: Time) {}
+
     /// Plans a step for each idle process whose tasks have been woken.
     fn schedule_woken(&mut self, _now: Time) {}
 

@@ -270,7 +270,7 @@ impl State {
         let mut lease = api.get_lease(&name).ok()?;
         // A driver that waits for the Lease would take any change for a sign of a live holder, and
         // rightly leave the fleet to it.
-        let holder = lease.spec.holder.as_ref()?.split('/').next()?;
+        let holder = lease.spec.holder.as_ref()?.split(['/', ':']).next()?;
         (holder == newest).then_some(())?;
         lease.spec.holder = Some("another-host:boot/1/0.0".to_owned());
         lease.spec.transitions += 1;
