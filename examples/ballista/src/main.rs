@@ -27,6 +27,9 @@ struct Cli {
     /// Directory for the tables and the state of local executor processes
     #[arg(long, global = true, default_value = "target/ballista")]
     folder: PathBuf,
+    /// The TPC-H scale factor of the tables, if they are generated
+    #[arg(long, global = true, default_value_t = 0.1)]
+    scale: f64,
     #[command(subcommand)]
     role: Role,
 }
@@ -41,6 +44,9 @@ enum Role {
         /// Run executors as pods of this image, which must contain this binary at /ballista
         #[arg(long)]
         image: Option<String>,
+        /// Run this query, print the result and exit; may be repeated
+        #[arg(long = "query", value_name = "SQL")]
+        queries: Vec<String>,
     },
     /// Run a query on the TPC-H tables and print the result
     Query {
@@ -59,12 +65,20 @@ enum Role {
 async fn main() -> Outcome {
     let cli = Cli::parse();
     let (address, folder) = (cli.address, &*cli.folder);
+    let tables = tables::Tables {
+        folder: folder.join("tables"),
+        scale: cli.scale,
+    };
     match cli.role {
         Role::Scheduler {
             max_executors,
             image,
-        } => scheduler::run(address, folder, max_executors, image).await,
-        Role::Query { sql, here } => query::run(&sql, (!here).then_some(address), folder).await,
+            queries,
+        } => {
+            let client = query::run_all(&queries, address, &tables);
+            scheduler::run(address, folder, max_executors, image, client).await
+        }
+        Role::Query { sql, here } => query::run(&sql, (!here).then_some(address), &tables).await,
         Role::Executor => executor::run().await,
     }
 }

@@ -18,7 +18,7 @@ use evenkeel::{
     PodTemplate, ProcessCluster, Shutdown, api::labels,
 };
 use serde_json::json;
-use std::{net::SocketAddr, path::Path, sync::Arc, time::Duration};
+use std::{net::SocketAddr, path::Path, pin::pin, sync::Arc, time::Duration};
 use tokio::signal::unix::{SignalKind, signal};
 
 const FLEET: &str = "ballista";
@@ -28,11 +28,13 @@ const IDLE: Duration = Duration::from_secs(10);
 
 type Scheduler = SchedulerServer<LogicalPlanNode, PhysicalPlanNode>;
 
+/// Serves clients until Ctrl-C, or until `client` returns.
 pub(crate) async fn run(
     address: SocketAddr,
     folder: &Path,
     max_executors: u64,
     image: Option<String>,
+    client: impl Future<Output = Outcome>,
 ) -> Outcome {
     let (cluster, program): (Arc<dyn Cluster>, _) = match image {
         None => {
@@ -92,6 +94,7 @@ pub(crate) async fn run(
     let mut tick = tokio::time::interval(Duration::from_millis(200));
     // Unlike a new `ctrl_c()` in each iteration, this also sees a signal during another branch.
     let mut interrupts = signal(SignalKind::interrupt())?;
+    let (mut client, mut outcome) = (pin!(client), None);
     loop {
         tokio::select! {
             _ = tick.tick() => {
@@ -103,9 +106,13 @@ pub(crate) async fn run(
             event = events.recv() => match event {
                 Some(Event::Notice(notice)) => handle_notice(notice, &scheduler).await?,
                 Some(warning) => eprintln!("{warning}"),
-                None => return Ok(ended.await?),
+                None => return ended.await.map(|()| outcome.unwrap_or(Ok(())))?,
             },
             served = &mut service => return Ok(served??),
+            result = &mut client, if outcome.is_none() => {
+                outcome = Some(result);
+                fleet.shutdown(Shutdown::Delete)?;
+            }
             _ = interrupts.recv() => fleet.shutdown(Shutdown::Delete)?,
         }
     }
@@ -151,6 +158,33 @@ async fn current_load(scheduler: &Scheduler) -> (Load, Needed) {
     (load, needed)
 }
 
+/// Prints what the running jobs lose with an executor.
+async fn log_lost_work(scheduler: &Scheduler, executor: &str) {
+    let (mut running, mut finished) = (0, 0);
+    for job in scheduler
+        .state
+        .task_manager
+        .get_running_job_cache()
+        .values()
+    {
+        let job = job.execution_graph.read().await;
+        let stages = job.stages().values();
+        for task in stages.filter_map(ExecutionStage::task_infos).flatten() {
+            match &task.task_status {
+                Status::Running(status) if status.executor_id == executor => running += 1,
+                Status::Successful(status) if status.executor_id == executor => finished += 1,
+                _ => {}
+            }
+        }
+    }
+    if running > 0 {
+        eprintln!("  it had running tasks: {running}");
+    }
+    if finished > 0 {
+        eprintln!("  it had the shuffle files of finished tasks: {finished}");
+    }
+}
+
 async fn handle_notice(notice: Notice, scheduler: &Scheduler) -> Outcome {
     match notice {
         Notice::Started { executor, .. } => eprintln!("started {executor}"),
@@ -163,6 +197,7 @@ async fn handle_notice(notice: Notice, scheduler: &Scheduler) -> Outcome {
             if let Some(message) = &evidence.message {
                 eprintln!("  {message}");
             }
+            log_lost_work(scheduler, &executor.to_string()).await;
             let lost = tonic::Request::new(ExecutorStoppedParams {
                 executor_id: executor.to_string(),
                 reason: cause.name().to_owned(),

@@ -1,22 +1,34 @@
-//! The TPC-H tables at scale factor 0.1, generated on first use.
+//! The TPC-H tables, generated on first use.
 
 use crate::Outcome;
 use datafusion::prelude::{CsvReadOptions, SessionContext};
-use std::{fmt::Display, fs, io::Write, path::Path};
+use std::{
+    fmt::Display,
+    fs,
+    io::Write,
+    path::{Path, PathBuf},
+};
 use tpchgen::{csv::*, generators::*};
 use tpchgen_arrow::*;
+
+/// Where the tables are, and their scale factor if they must be generated.
+pub(crate) struct Tables {
+    pub folder: PathBuf,
+    pub scale: f64,
+}
 
 macro_rules! tables {
     ($($name:literal $rows:ident $line:ident $columns:ident)*) => {
         /// Registers the tables with the context, and generates any that are missing.
-        pub(crate) async fn add_to(context: &SessionContext, folder: &Path) -> Outcome {
+        pub(crate) async fn add_to(context: &SessionContext, tables: &Tables) -> Outcome {
+            let Tables { folder, scale } = tables;
             fs::create_dir_all(folder)?;
             // Use an absolute path, because executors have different working directories.
             let folder = folder.canonicalize()?;
             $(
                 let path = folder.join(concat!($name, ".csv"));
                 if !path.exists() {
-                    write(&path, $rows::new(0.1, 1, 1).iter().map($line::new))?;
+                    write(&path, $rows::new(*scale, 1, 1).iter().map($line::new))?;
                 }
                 let columns = $columns::schema_ref();
                 let options = CsvReadOptions::new().has_header(false).schema(&columns);

@@ -18,17 +18,7 @@ use std::{
 const PROGRAM: &str = env!("CARGO_BIN_EXE_ballista-evenkeel");
 /// The default minimum of runs, and of kills in all runs together. `BALLISTA_RUNS` overrides it.
 const RUNS: u64 = 10;
-/// TPC-H query 13, the distribution of customers by order count. It is fast but has several stages.
-const QUERY: &str = "
-    select orders, count(*) as customers
-    from (
-        select c_custkey, count(o_orderkey) as orders
-        from customer left join orders
-        on o_custkey = c_custkey and o_comment not like '%special%requests%'
-        group by c_custkey
-    )
-    group by orders
-    order by customers desc, orders desc";
+const QUERY: &str = include_str!("../customers.sql");
 /// An upper bound that no step of a passing test reaches.
 const TIMEOUT: Duration = Duration::from_secs(300);
 
