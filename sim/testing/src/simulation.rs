@@ -13,7 +13,7 @@ use crate::{
     state::startup,
 };
 use evenkeel::{Cluster, Span, Time, core::Name, fake::World};
-use futures::future::LocalBoxFuture;
+use futures::{FutureExt as _, future::LocalBoxFuture};
 use std::{fmt, sync::Arc, thread, time::Duration};
 
 /// The `main` function of a process.
@@ -439,7 +439,7 @@ impl Simulation {
             Some(worker) => worker(pod),
             #[cfg(programs)]
             None if self.programs.is_some() => Box::pin(crate::programs::run_worker(pod)),
-            None => Box::pin(async move { exit_of(pod.terminated().await) }),
+            None => Box::pin(async move { pod.terminated().map(exit_of).await }),
         }
     }
 }
