@@ -443,6 +443,23 @@ async fn the_autoscaler_follows_the_load_and_spares_busy_executors() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn first_task_after_a_quiet_time_scales_without_delay() {
+    // The task arrives at each point between two of the slow ticks.
+    for offset in (0..2000).step_by(400) {
+        let cluster = healthy_cluster();
+        let builder = evenkeel::Fleet::builder("demo").group("a", 0, crate::on_fake::template());
+        let mut fleet = builder.start(Arc::new(cluster.clone())).expect("started");
+        let workers = Workers::new(&mut fleet);
+        workers.autoscale("a", Autoscaler::new(1));
+        tokio::time::sleep(Duration::from_millis(100_000 + offset)).await;
+        let _task = work(&workers, 1);
+        tokio::time::sleep(Duration::from_millis(300)).await;
+        let status = fleet.handle.fleet_status().await;
+        assert_eq!(status.groups["a"].desired, 1, "{offset}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn tasks_fail_if_the_fleet_cannot_get_executors() {
     let (halting, forbidden) = (healthy_cluster(), healthy_cluster());
     halting.world(|world| world.set_start_fault(Some(StartFault::ImagePull { tries: None })));

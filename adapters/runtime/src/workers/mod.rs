@@ -7,7 +7,10 @@ mod state;
 
 pub use error::{Attempt, TaskError, TaskErrorKind};
 
-use self::state::{Interruption, PendingCause, State, Ticket};
+use self::{
+    monitor::Activity,
+    state::{Interruption, PendingCause, State, Ticket},
+};
 use crate::{
     Running,
     autoscale::{Autoscaler, Load},
@@ -46,6 +49,7 @@ struct Shared<C> {
     state: Mutex<State<C>>,
     /// Wakes the monitor to look up the executors that have connected.
     connected: Notify,
+    activity: Activity,
 }
 
 impl<C: Send + 'static> Workers<C> {
@@ -64,6 +68,7 @@ impl<C: Send + 'static> Workers<C> {
         let shared = Arc::new(Shared {
             state: Mutex::new(State::new(handle.clone())),
             connected: Notify::new(),
+            activity: Activity::default(),
         });
         tokio::spawn(monitor::run(shared.clone(), handle, events, forward));
         Self {
@@ -161,10 +166,14 @@ impl<C> Workers<C> {
     {
         let state = &self.shared.state;
         let ticket = lock(state).next_ticket();
-        let _cancel = CancelOnDrop { state, ticket };
+        let _cancel = CancelOnDrop {
+            shared: &self.shared,
+            ticket,
+        };
         let mut failures: Vec<(Attempt, PendingCause)> = Vec::new();
         let kind = loop {
             lock(state).enqueue(ticket, self.group.clone());
+            self.shared.activity.report();
             let (executor, mut connection) =
                 match poll_fn(|cx| lock(state).poll_start(ticket, cx)).await {
                     Ok(assigned) => assigned,
@@ -191,6 +200,7 @@ impl<C> Workers<C> {
             };
             let reason = error.as_ref().map(ToString::to_string).unwrap_or_default();
             let pending = lock(state).fail(ticket, &reason);
+            self.shared.activity.report();
             drop(connection);
             let attempt = Attempt {
                 executor,
@@ -216,12 +226,14 @@ impl<C> Workers<C> {
         Err(TaskError { kind, attempts })
     }
 
-    /// Lets `autoscaler` set the target of `group` from its [load](Self::load), four times per second
-    /// until the fleet ends. This replaces the group's previous autoscaler.
+    /// Lets `autoscaler` set the target of `group` from its [load](Self::load), until the fleet ends:
+    /// four times per second, and down to every 2 seconds while nothing changes. This
+    /// replaces the group's previous autoscaler.
     pub fn autoscale(&self, group: impl Into<Group>, autoscaler: Autoscaler) {
         lock(&self.shared.state)
             .queues
             .set_autoscaler(group.into(), autoscaler);
+        self.shared.activity.report();
     }
 
     /// Returns the tasks that run or wait. After [`group`](Self::group), it counts those that run in
@@ -241,13 +253,14 @@ async fn wait_for(pending: &PendingCause) {
 
 /// Removes a task from the state when its future ends or is dropped.
 struct CancelOnDrop<'a, C> {
-    state: &'a Mutex<State<C>>,
+    shared: &'a Shared<C>,
     ticket: Ticket,
 }
 
 impl<C> Drop for CancelOnDrop<'_, C> {
     fn drop(&mut self) {
-        lock(self.state).cancel(self.ticket);
+        lock(&self.shared.state).cancel(self.ticket);
+        self.shared.activity.report();
     }
 }
 

@@ -10,16 +10,41 @@ use evenkeel_core::{
 };
 use evenkeel_port::util::lock;
 use std::{
-    sync::{Arc, Mutex},
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 use tokio::{
-    sync::mpsc::{UnboundedReceiver, UnboundedSender},
+    sync::{
+        Notify,
+        mpsc::{UnboundedReceiver, UnboundedSender},
+    },
     time::{Instant, sleep_until},
 };
 
 /// The interval of idle reports, autoscaling, and the checks for blocked groups and a shutdown.
 const TICK: Duration = Duration::from_millis(250);
+/// While nothing changes, the interval is this fraction of the time since the last change, so the
+/// autoscaler's timeouts are late by at most that fraction.
+const QUIET_FRACTION: u32 = 8;
+const MAX_TICK: Duration = Duration::from_secs(2);
+
+/// Tells the monitor about changes of the tasks. It wakes the monitor at most once per tick.
+#[derive(Default)]
+pub(super) struct Activity {
+    is_reported: AtomicBool,
+    wake: Notify,
+}
+
+impl Activity {
+    pub fn report(&self) {
+        if !self.is_reported.swap(true, Ordering::AcqRel) {
+            self.wake.notify_one();
+        }
+    }
+}
 
 /// Runs until the fleet ends, and passes each event on to `forward`.
 pub(super) async fn run<C>(
@@ -29,15 +54,18 @@ pub(super) async fn run<C>(
     forward: UnboundedSender<Event>,
 ) {
     let state = &shared.state;
-    let mut next_tick = Instant::now() + TICK;
+    let mut last_change = Instant::now();
+    let mut next_tick = last_change + TICK;
     loop {
         tokio::select! {
             biased;
             () = sleep_until(next_tick) => {
+                shared.activity.is_reported.swap(false, Ordering::AcqRel);
                 lock(state).settle();
                 autoscale(state, &handle);
                 reject_blocked_tasks(state, &handle).await;
-                next_tick = Instant::now() + TICK;
+                let interval = last_change.elapsed() / QUIET_FRACTION;
+                next_tick = Instant::now() + interval.clamp(TICK, MAX_TICK);
             }
             event = events.recv() => {
                 let Some(event) = event else {
@@ -49,8 +77,13 @@ pub(super) async fn run<C>(
                     on_notice(&mut lock(state), notice);
                 }
                 let _ = forward.send(event);
+                shared.activity.report();
             }
-            () = shared.connected.notified() => {}
+            () = shared.connected.notified() => shared.activity.report(),
+            () = shared.activity.wake.notified() => {
+                last_change = Instant::now();
+                next_tick = next_tick.min(last_change + TICK);
+            }
         }
         follow_shutdown(state, &handle);
         if events.is_empty() {
