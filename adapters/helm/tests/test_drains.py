@@ -1,6 +1,7 @@
 """Drains three real nodes in turn, under a Fleet and two Deployments whose workers always have a task and die on SIGTERM.
 
-It prints the figures behind the comparison of node drains in docs/comparison.md. Another test drains the operator's node under Celery.
+It prints the figures behind the comparison of node drains in docs/comparison.md.
+Another test drains the operator's node under Celery.
 """
 
 import subprocess
