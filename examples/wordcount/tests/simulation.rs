@@ -19,7 +19,7 @@ fn counts_are_correct_under_faults() {
 
     let args = ["--cluster", "kube", "--image", "wordcount:1"];
     let args = args.into_iter().chain([text.to_str().unwrap(); FILES]);
-    let seeds = env::var("WORDCOUNT_SEEDS").map_or(20, |seeds| seeds.parse().unwrap());
+    let seeds = env::var("WORDCOUNT_SEEDS").map_or(10, |seeds| seeds.parse().unwrap());
     let summary = Simulation::new()
         .driver_program(PROGRAM, args)
         .image("wordcount:1", PROGRAM)

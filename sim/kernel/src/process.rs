@@ -149,17 +149,17 @@ impl Process {
     }
 
     fn choose(&mut self, machine: &mut Machine) -> Option<usize> {
-        let is_due =
-            |it: &Thread| it.wait.is_none() || it.deadline.is_some_and(|at| at <= machine.now);
-        let due = Vec::from_iter((0..self.threads.len()).filter(|it| is_due(&self.threads[*it])));
-        let current = due
-            .iter()
-            .find(|it| Some(self.threads[**it].id) == self.current);
-        let index = match current {
-            Some(current) if machine.rng.u32(..machine.switch_interval) > 0 => *current,
-            _ => *machine.rng.choice(&due)?,
+        let Machine { now, rng, .. } = machine;
+        let mut due = self.threads.iter().enumerate().filter(|(_, it)| {
+            it.wait.is_none() || it.deadline.is_some_and(|deadline| deadline <= *now)
+        });
+        let current = due.clone().find(|(_, it)| Some(it.id) == self.current);
+        let (index, thread) = match (current, due.clone().count()) {
+            (_, 0) => return None,
+            (Some(current), _) if rng.u32(..machine.switch_interval) > 0 => current,
+            (_, count) => due.nth(rng.usize(..count))?,
         };
-        self.current = Some(self.threads[index].id);
+        self.current = Some(thread.id);
         Some(index)
     }
 
