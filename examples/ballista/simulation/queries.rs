@@ -3,7 +3,7 @@
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
-use evenkeel_testing::Simulation;
+use evenkeel_testing::{Fault, Simulation};
 use std::{env, ops::Range, process::Command, thread, time::Duration};
 
 const PROGRAM: &str = concat!(
@@ -17,6 +17,14 @@ const QUERIES: [&str; 2] = [
     // This query leaves a part of its result on each executor. Its rows are equal, because they have no order.
     "select count(*) > 0 as has_orders from orders group by o_custkey % 12",
 ];
+/// This query spends most of its time on two shuffles.
+const SHUFFLES: &str = "
+    select count(*), sum(total) from (
+        select text, sum(n) as total from (
+            select md5(c_name || n_name) as text, n_regionkey, count(*) as n
+            from customer cross join nation group by 1, 2
+        ) group by text
+    )";
 /// About the time that the queries take without faults.
 const FAULT_PERIOD: Duration = Duration::from_secs(20);
 
@@ -38,9 +46,7 @@ fn seeds() -> Range<u64> {
     start.parse().unwrap()..end.parse().unwrap()
 }
 
-#[test]
-#[ignore = "needs `cargo build` in examples/ballista"]
-fn rows_are_correct_under_faults() {
+fn check(simulation: Simulation, queries: &[&str]) {
     let args = [
         "--address",
         "$(POD_IP):50050",
@@ -49,22 +55,35 @@ fn rows_are_correct_under_faults() {
         "ballista:1",
     ];
     let args = TABLES.into_iter().chain(args).map(String::from);
-    let summary = Simulation::new()
-        .driver_program(
-            PROGRAM,
-            args.chain(QUERIES.map(|it| format!("--query={it}"))),
-        )
+    let options = queries.iter().map(|query| format!("--query={query}"));
+    let rows = queries.iter().map(|query| rows_without_executors(query));
+    let summary = simulation
+        .driver_program(PROGRAM, args.chain(options))
         .image("ballista:1", PROGRAM)
         .processing_speed(30_000)
         .fault_period(FAULT_PERIOD)
-        .expect_output(QUERIES.map(rows_without_executors).concat())
+        .expect_output(String::from_iter(rows))
         .sometimes("it had running tasks")
         .sometimes("it had the shuffle files")
         .check(seeds());
     println!("{summary}");
 }
 
-/// Returns the events of a seed with all its faults, from a new start of the test above.
+#[test]
+#[ignore = "needs `cargo build` in examples/ballista"]
+fn rows_are_correct_under_faults() {
+    check(Simulation::new(), &QUERIES);
+}
+
+/// Among all kinds of faults, few hit a stage that reads shuffle files.
+#[test]
+#[ignore = "needs `cargo build` in examples/ballista"]
+fn rows_are_correct_when_shuffles_are_lost() {
+    let faults = [Fault::WorkerCrash, Fault::Eviction, Fault::NodeLoss];
+    check(Simulation::new().faults(faults), &[SHUFFLES]);
+}
+
+/// Returns the events of a seed with all its faults, from a new start of the first test.
 fn replay(seed: u64) -> String {
     let faults = Vec::from_iter((0..500).map(|index| index.to_string())).join(",");
     let token = format!("{seed}:{}:{faults}", FAULT_PERIOD.as_millis());

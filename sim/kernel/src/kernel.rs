@@ -26,7 +26,7 @@ pub struct Config {
     pub directory: PathBuf,
     /// The names that all hosts can resolve.
     pub names: Vec<(String, Ipv4Addr)>,
-    /// A path that is no file. Each time that a process opens it, it gets a new [`Stream::Opened`].
+    /// A virtual path. Each time that a process opens it, it gets a new [`Stream::Opened`].
     pub output_path: PathBuf,
     /// The real time for which a thread may compute or block without a simulated call.
     pub max_turn: Duration,
@@ -46,7 +46,7 @@ pub enum Event {
     },
     /// It has done something that cannot be simulated, and was killed.
     Failed {
-        /// What it has done, as a clause without a subject.
+        /// The cause, as the rest of a sentence that begins with the process's name.
         reason: String,
         /// The backtrace of the thread, or nothing if the thread could not print it.
         backtrace: String,

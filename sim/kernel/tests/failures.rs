@@ -1,4 +1,4 @@
-//! What the kernel cannot simulate ends the process with a reason and a backtrace.
+//! A process that cannot be simulated ends with a reason and a backtrace.
 
 use crate::kit::{Run, command, host, program};
 use evenkeel_kernel::Event;

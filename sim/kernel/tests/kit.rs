@@ -32,7 +32,7 @@ pub fn runtime() -> tokio::runtime::Runtime {
 pub struct Run {
     pub kernel: Kernel,
     pub now: Millis,
-    /// What the programs have printed to standard error.
+    /// The standard error of all programs.
     pub log: String,
     pub ends: BTreeMap<Ipv4Addr, (Millis, Event)>,
 }

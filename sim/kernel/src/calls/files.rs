@@ -99,7 +99,7 @@ impl Context<'_> {
 
     pub(super) fn read_file(&mut self, descriptor: i32, length: u64) -> Result {
         if self.process.speed.is_some() && self.process.is_loaded {
-            // Linux tells only the process how many bytes it has read.
+            // Only the process sees the result of the read.
             let entry = |name: &str| self.process.tracee.path(&format!("{name}/{descriptor}"));
             let size = fs::metadata(entry("fd")).map_or(0, |it| it.len());
             let info = fs::read_to_string(entry("fdinfo")).unwrap_or_default();

@@ -29,7 +29,7 @@ const STACK_BYTES: usize = 64 << 10;
 /// Lets a reply run its thread on the sender's CPU, which makes each call several times faster.
 const SYNC_WAKE_UP: usize = 1;
 
-/// What the new process needs until its program starts. It shares this with its parent.
+/// The data that the new process needs until its program starts. It shares this with its parent.
 struct Setup {
     program: *const c_char,
     args: *const *const c_char,
@@ -37,7 +37,7 @@ struct Setup {
     inherited: [RawFd; INHERITED],
     filter: libc::sock_fprog,
     listener: Option<RawFd>,
-    /// What has failed, and why.
+    /// The step that has failed, and its error.
     error: Option<(&'static str, Errno)>,
 }
 
@@ -167,7 +167,7 @@ fn edit_auxv(memory: &File, stack: u64, random: [u8; 16]) -> io::Result<Vec<u8>>
 
 /// Runs in its parent's memory, so it makes only system calls.
 extern "C" fn child(setup: *mut c_void) -> c_int {
-    // SAFETY: `spawn` passes its `Setup`, and does not use it meanwhile.
+    // SAFETY: `spawn` passes its `Setup`, and sleeps until this function ends.
     let setup = unsafe { &mut *setup.cast::<Setup>() };
     setup.error = restrict(setup).and_then(|()| execute(setup)).err();
     // SAFETY: The call takes no pointers.

@@ -56,7 +56,7 @@ pub(crate) struct Machines {
     needs_poll: bool,
 }
 
-/// What the hosts share with the futures that stand for their processes.
+/// The state that the hosts share with the futures that stand for their processes.
 struct Shared {
     programs: Programs,
     situations: Vec<String>,
