@@ -17,10 +17,10 @@ pub fn host(number: u8) -> Ipv4Addr {
 }
 
 /// In a simulated process, runs `main` with the number of its host, and exits. In the test, does nothing.
-pub fn program(main: fn(u8)) {
+pub fn program(main: impl Fn(u8)) {
     if let Ok(number) = env::var("SIMULATED_HOST") {
         // An inlined function would be missing from backtraces.
-        std::hint::black_box(main)(number.parse().unwrap());
+        std::hint::black_box(&main as &dyn Fn(u8))(number.parse().unwrap());
         process::exit(0);
     }
 }
