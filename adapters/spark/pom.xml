@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.evenkeel</groupId>
   <artifactId>evenkeel-spark</artifactId>
-  <version>0.2.2</version>
+  <version>0.3.0</version>
   <name>Evenkeel for Spark</name>
 
   <properties>

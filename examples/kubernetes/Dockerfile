@@ -1,6 +1,6 @@
 # A small image that runs the `evenkeel` command as an unprivileged user. Build it from the repository root:
 #
-#   docker build -f examples/kubernetes/Dockerfile -t registry.example/evenkeel:0.2.2 .
+#   docker build -f examples/kubernetes/Dockerfile -t registry.example/evenkeel:0.3.0 .
 #
 # Both stages use the same Debian release, because the binary needs the C library that it was linked against.
 FROM rust:1.95-slim-trixie AS build

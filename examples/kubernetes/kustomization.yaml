@@ -12,7 +12,7 @@ resources:
 images:
 - name: evenkeel
   newName: registry.example/evenkeel    # where you have pushed the image
-  newTag: 0.2.2
+  newTag: 0.3.0
 configMapGenerator:
 # The ConfigMap's name includes a hash of its content, so applying a changed file restarts the driver.
 - name: fleet

@@ -189,7 +189,7 @@ def pool(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
     run(ROOT / "adapters/spark/tests/rig/image.sh", SPARK_IMAGE)
     (driver / "bin").mkdir()
     (driver / "bin/evenkeel").symlink_to("/evenkeel")
-    run("image", "registry.example/evenkeel:0.2.2", os.environ["EVENKEEL_BIN"], driver, "--user=65532", "--", "/evenkeel")
+    run("image", "registry.example/evenkeel:0.3.0", os.environ["EVENKEEL_BIN"], driver, "--user=65532", "--", "/evenkeel")
 
     run("kubectl", "apply", "-k", EXAMPLE)
     run(EXAMPLE / "create-secrets.sh")

@@ -15,7 +15,7 @@ resources:
 images:
 - name: evenkeel
   newName: registry.example/evenkeel    # built from ../Dockerfile
-  newTag: 0.2.2
+  newTag: 0.3.0
 configMapGenerator:
 # This name includes a hash of the content, so applying a changed file restarts the driver.
 - name: fleet

@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.evenkeel</groupId>
   <artifactId>spark-suites</artifactId>
-  <version>0.2.2</version>
+  <version>0.3.0</version>
   <name>Spark's compiled test suites and their dependencies</name>
 
   <properties>
