@@ -19,6 +19,8 @@ use std::{
 };
 
 const SYS_CLOCK_GETTIME: c_long = 228;
+const CLOCK_MONOTONIC: c_int = 1;
+const CLOCK_BOOTTIME: c_int = 7;
 /// One in this many reads of a clock is a system call, so that a loop on the clock gives up its turn.
 const CALL_INTERVAL: u32 = 32;
 
@@ -47,8 +49,13 @@ extern "C" fn install() {
 #[unsafe(no_mangle)]
 unsafe extern "C" fn clock_gettime(id: c_int, output: *mut [u64; 2]) -> c_int {
     static READS: AtomicU32 = AtomicU32::new(0);
+    // A simulated machine is never suspended.
+    let index = match id {
+        CLOCK_BOOTTIME => CLOCK_MONOTONIC,
+        _ => id,
+    };
     let time = CLOCKS
-        .get(id as usize)
+        .get(index as usize)
         .map(|it| it.each_ref().map(|it| it.load(Relaxed)));
     // Another library may read a clock before `install` has run.
     match time

@@ -87,10 +87,10 @@ impl Clock {
 /// never overestimates, even if the thread is preempted between the reads.
 #[cfg(target_os = "linux")]
 fn suspended_since_boot() -> Duration {
-    use rustix::time::{ClockId, Timespec, clock_gettime};
-    let since_boot = |time: Timespec| Duration::try_from(time).unwrap_or_default();
-    let including_suspend = since_boot(clock_gettime(ClockId::Boottime));
-    including_suspend.saturating_sub(since_boot(clock_gettime(ClockId::Monotonic)))
+    use nix::time::ClockId;
+    let read = |clock: ClockId| clock.now().map(Duration::from).unwrap_or_default();
+    let including_suspend = read(ClockId::CLOCK_BOOTTIME);
+    including_suspend.saturating_sub(read(ClockId::CLOCK_MONOTONIC))
 }
 
 /// Returns zero, because this platform does not report suspended time.
