@@ -26,11 +26,21 @@ pub(super) fn complete_view(view: &mut PodView, pod: &Pod) {
     let cost = pod.metadata.annotations.get(DELETION_COST);
     view.worker.deletion_cost = cost.and_then(|cost| cost.parse().ok()).unwrap_or(0);
     let restarts = pod.metadata.annotations.contains_key(labels::RESTARTS);
+    let is_worker = state.is_some() || pod.metadata.annotations.contains_key(labels::HAS_REPORTERS);
+    // Kubernetes calls a pod pending until all its containers have started, but a worker can take a
+    // task while its sidecar's image is missing.
+    let has_started = matches!(
+        view.main,
+        Some(ContainerView::Running | ContainerView::Terminated { .. })
+    );
+    if is_worker && has_started && view.phase == Phase::Pending {
+        view.phase = Phase::Running;
+    }
     let runs = view.phase == Phase::Running && view.deleting.is_none();
     if restarts || state.is_some() {
         view.worker.stopped = if runs { stopped(pod) } else { Stopped::None };
     }
-    if state.is_some() || pod.metadata.annotations.contains_key(labels::HAS_REPORTERS) {
+    if is_worker {
         view.worker_pod = Some(Arc::new(worker_pod(pod)));
     }
     if !restarts {
@@ -146,6 +156,31 @@ mod tests {
         }
         let pod = serde_json::from_value(pod).expect("a pod");
         pod_view(&pod, "f", jiff::Timestamp::UNIX_EPOCH).expect("a view")
+    }
+
+    #[test]
+    fn worker_runs_even_if_its_sidecar_cannot_start() {
+        let running = json!({"running": {}});
+        let waiting = json!({"waiting": {"reason": "ImagePullBackOff"}});
+        for (is_worker, main, sidecar, phase) in [
+            (true, &running, &waiting, Phase::Running),
+            (true, &waiting, &running, Phase::Pending),
+            (false, &running, &waiting, Phase::Pending),
+        ] {
+            let statuses = json!([{"name": "a", "state": main}, {"name": "b", "state": sidecar}]);
+            let mut pod = json!({
+                "metadata": {"name": "p", "uid": "u", "resourceVersion": "1",
+                    "annotations": {labels::MAIN_CONTAINER: "a"}},
+                "status": {"phase": "Pending", "containerStatuses": statuses},
+            });
+            if is_worker {
+                pod["metadata"]["labels"] = json!({labels::STATE: "busy"});
+            }
+            let pod = serde_json::from_value(pod).expect("a pod");
+            let view = pod_view(&pod, "f", jiff::Timestamp::UNIX_EPOCH).expect("a view");
+            assert_eq!(view.phase, phase, "{is_worker} {main} {sidecar}");
+            assert!(!view.ready);
+        }
     }
 
     #[test]
