@@ -36,10 +36,9 @@ pub fn search(variable: &str, connect: Connect) {
     let seeds = env::var(variable).unwrap_or_else(|_| "0..6".to_owned());
     let (start, end) = seeds.split_once("..").expect("a range such as 0..100");
     let seeds = start.parse().unwrap()..end.parse().unwrap();
-    let [first, summary] = check(Simulation::new(), connect, seeds).unwrap();
-    println!("{first:?}");
-    println!("{summary:?}");
-    if summary.seeds() >= 100 {
+    let summaries = check(Simulation::new(), connect, seeds).unwrap();
+    println!("{summaries:#?}");
+    if let Some(summary) = summaries.last().filter(|it| it.seeds() >= 100) {
         assert!(Fault::ALL.iter().all(|fault| summary.injected(*fault) > 0));
     }
 }
@@ -49,7 +48,7 @@ pub fn check(
     base: Simulation,
     connect: Connect,
     seeds: Range<u64>,
-) -> std::result::Result<[Summary; 2], Failure> {
+) -> std::result::Result<Vec<Summary>, Failure> {
     let simulation = base
         .driver(move |cluster| driver(move || connect(cluster.clone())))
         .worker(worker)
@@ -58,7 +57,11 @@ pub fn check(
         .with_all_invariants();
     let (with, without): (Vec<_>, Vec<_>) = seeds.partition(|seed| has_lease_loss(*seed));
     let first = simulation.clone().without(Fault::LeaseLoss);
-    Ok([first.try_check(without)?, simulation.try_check(with)?])
+    [(first, without), (simulation, with)]
+        .into_iter()
+        .filter(|(_, seeds)| !seeds.is_empty())
+        .map(|(simulation, seeds)| simulation.try_check(seeds))
+        .collect()
 }
 
 fn has_lease_loss(seed: u64) -> bool {
