@@ -813,6 +813,9 @@ spec:
                                 type: object
                               nullable: true
                               type: array
+                            hostCgroupNamespace:
+                              nullable: true
+                              type: boolean
                             imagePullPolicy:
                               nullable: true
                               type: string
@@ -1234,6 +1237,13 @@ spec:
                                       nullable: true
                                       type: array
                                   type: object
+                                cgroupOptions:
+                                  nullable: true
+                                  properties:
+                                    mountMode:
+                                      nullable: true
+                                      type: string
+                                  type: object
                                 privileged:
                                   nullable: true
                                   type: boolean
@@ -1274,6 +1284,23 @@ spec:
                                     localhostProfile:
                                       nullable: true
                                       type: string
+                                    oci:
+                                      nullable: true
+                                      properties:
+                                        baseProfile:
+                                          nullable: true
+                                          properties:
+                                            localhostProfile:
+                                              nullable: true
+                                              type: string
+                                            type:
+                                              nullable: true
+                                              type: string
+                                          type: object
+                                        ref:
+                                          nullable: true
+                                          type: string
+                                      type: object
                                     type:
                                       nullable: true
                                       type: string
@@ -1686,6 +1713,9 @@ spec:
                                 type: object
                               nullable: true
                               type: array
+                            hostCgroupNamespace:
+                              nullable: true
+                              type: boolean
                             imagePullPolicy:
                               nullable: true
                               type: string
@@ -2107,6 +2137,13 @@ spec:
                                       nullable: true
                                       type: array
                                   type: object
+                                cgroupOptions:
+                                  nullable: true
+                                  properties:
+                                    mountMode:
+                                      nullable: true
+                                      type: string
+                                  type: object
                                 privileged:
                                   nullable: true
                                   type: boolean
@@ -2147,6 +2184,23 @@ spec:
                                     localhostProfile:
                                       nullable: true
                                       type: string
+                                    oci:
+                                      nullable: true
+                                      properties:
+                                        baseProfile:
+                                          nullable: true
+                                          properties:
+                                            localhostProfile:
+                                              nullable: true
+                                              type: string
+                                            type:
+                                              nullable: true
+                                              type: string
+                                          type: object
+                                        ref:
+                                          nullable: true
+                                          type: string
+                                      type: object
                                     type:
                                       nullable: true
                                       type: string
@@ -2353,6 +2407,9 @@ spec:
                           x-kubernetes-preserve-unknown-fields: true
                         nullable: true
                         type: object
+                      podNetwork:
+                        nullable: true
+                        type: string
                       preemptionPolicy:
                         nullable: true
                         type: string
@@ -2508,6 +2565,23 @@ spec:
                               localhostProfile:
                                 nullable: true
                                 type: string
+                              oci:
+                                nullable: true
+                                properties:
+                                  baseProfile:
+                                    nullable: true
+                                    properties:
+                                      localhostProfile:
+                                        nullable: true
+                                        type: string
+                                      type:
+                                        nullable: true
+                                        type: string
+                                    type: object
+                                  ref:
+                                    nullable: true
+                                    type: string
+                                type: object
                               type:
                                 nullable: true
                                 type: string

@@ -127,6 +127,11 @@ impl Config {
     pub(crate) fn drains_every_worker(&self) -> bool {
         self.rules_version >= 4
     }
+
+    /// SIZE: a deferred resize was taken back after 30 seconds.
+    pub(crate) fn waits_for_preempted_pods(&self) -> bool {
+        self.rules_version >= 4
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

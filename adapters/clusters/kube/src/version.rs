@@ -17,7 +17,7 @@ const FIRST_MINOR_WITH_RESIZE: u32 = 33;
 /// The first minor version that labels pods with their node's zone.
 const FIRST_MINOR_WITH_ZONE_LABELS: u32 = 35;
 /// The minor versions whose rejection messages Evenkeel is known to recognize.
-const TESTED_MINORS: std::ops::RangeInclusive<u32> = 34..=37;
+const TESTED_MINORS: std::ops::RangeInclusive<u32> = 34..=38;
 
 /// Returns a warning for each feature that this config and these templates need but the server
 /// lacks. Each warning is a sentence without a final period. `version` is the value returned by
@@ -134,7 +134,8 @@ mod tests {
             ("v1.33.9-gke.1", &resizes, 1),
             ("v1.32.1", &resizes, 2),
             ("v1.32.1", &plain, 1),
-            ("v1.38+", &plain, 1),
+            ("v1.38+", &plain, 0),
+            ("v1.39+", &plain, 1),
             ("of nobody", &resizes, 0),
         ] {
             let warnings = missing_features(version, config, [(&name, &ordinary)]);

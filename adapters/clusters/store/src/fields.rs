@@ -1,4 +1,4 @@
-//! Implements `fieldValidation=Strict` with the pod and claim fields of Kubernetes 1.34 to 1.37.
+//! Implements `fieldValidation=Strict` with the pod and claim fields of Kubernetes 1.34 to 1.38.
 //! Fields are checked down to those of a container, but not deeper.
 
 use evenkeel_port::template::known::{field, fields_of};

@@ -1,7 +1,7 @@
 //! The schema of a pod template, as published by Kubernetes. The server rejects pods and claims
 //! with unknown fields.
 
-/// One type per line, followed by its fields. Generated from Kubernetes 1.34 to 1.37 by `make.py`,
+/// One type per line, followed by its fields. Generated from Kubernetes 1.34 to 1.38 by `make.py`,
 /// which documents the format.
 const TYPES: &str = include_str!("pod.txt");
 

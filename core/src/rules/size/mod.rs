@@ -17,8 +17,15 @@ pub(crate) struct ResizeBackoff {
     tries: u8,
 }
 
-/// How long a node may defer a resize, with `more_memory_for_all`.
-const RESIZE_TIMEOUT: Span = Span::seconds(30);
+/// Returns how long a node may defer a resize, with `more_memory_for_all`. From Kubernetes 1.38 on,
+/// the scheduler preempts other pods for it, so this outlasts their default grace period of 30
+/// seconds. The resized pod does not show whether that happens.
+fn resize_timeout(config: &Config) -> Span {
+    match config.waits_for_preempted_pods() {
+        true => Span::seconds(60),
+        false => Span::seconds(30),
+    }
+}
 
 /// A resize that is in the pod's spec, where it uses quota, but that the node has not granted.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -104,7 +111,7 @@ impl Executor {
             None | Some(PendingResize::Until(_)) if memory.infeasible => {
                 Some(PendingResize::Expired)
             }
-            None => Some(PendingResize::Until(now.after(RESIZE_TIMEOUT))),
+            None => Some(PendingResize::Until(now.after(resize_timeout(config)))),
             known => known,
         };
         if pending != self.pending_resize() {
