@@ -1,6 +1,6 @@
 //! Starts, signals and ends the processes, and gives them their turns.
 
-use crate::{Command, Millis, Network, process::Process};
+use crate::{Command, Millis, Network, process::Process, sys::OneCpu};
 use fastrand::Rng;
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -68,6 +68,7 @@ pub enum Stream {
 pub struct Kernel {
     processes: BTreeMap<Ipv4Addr, Process>,
     machine: Machine,
+    _cpu: Option<OneCpu>,
 }
 
 /// The state that the calls of all processes share.
@@ -101,7 +102,8 @@ impl Machine {
 }
 
 impl Kernel {
-    /// Creates a kernel without processes, at time 0.
+    /// Creates a kernel without processes, at time 0. The current thread stays on its CPU until the
+    /// kernel is dropped.
     #[must_use]
     pub fn new(config: Config) -> Self {
         let mut rng = Rng::with_seed(config.seed);
@@ -116,8 +118,11 @@ impl Kernel {
             rng,
             config,
         };
-        let processes = BTreeMap::new();
-        Self { processes, machine }
+        Self {
+            processes: BTreeMap::new(),
+            machine,
+            _cpu: OneCpu::bind(),
+        }
     }
 
     /// Starts a process, after it has killed the host's previous one.

@@ -2,11 +2,13 @@
 
 #![allow(unsafe_code, reason = "std has no seccomp, ptrace or pidfd")]
 
+mod affinity;
 mod filter;
 #[path = "../../preload/interface.rs"]
 mod interface;
 mod spawn;
 
+pub use affinity::OneCpu;
 pub use interface::{BACKTRACE, SUBSCRIPTION};
 
 use std::{
