@@ -22,7 +22,7 @@ const SYS_CLOCK_GETTIME: c_long = 228;
 const CLOCK_MONOTONIC: c_int = 1;
 const CLOCK_BOOTTIME: c_int = 7;
 /// One in this many reads of a clock is a system call, so that a loop on the clock gives up its turn.
-const CALL_INTERVAL: u32 = 32;
+const CALL_INTERVAL: u32 = 256;
 
 /// The seconds and nanoseconds of the clocks 0 and 1. The kernel writes them while no thread runs.
 static CLOCKS: [[AtomicU64; 2]; 2] = [const { [const { AtomicU64::new(0) }; 2] }; 2];
