@@ -67,9 +67,10 @@ pub fn is_gone(pid: u32, start: &str) -> bool {
 /// Returns whether any process has this PID.
 #[cfg(unix)]
 fn pid_exists(pid: u32) -> bool {
-    let pid = i32::try_from(pid).ok();
-    let pid = pid.and_then(rustix::process::Pid::from_raw);
-    pid.is_some_and(|pid| rustix::process::test_kill_process(pid) != Err(rustix::io::Errno::SRCH))
+    use nix::{errno::Errno, sys::signal::kill, unistd::Pid};
+    // Zero stands for the caller's process group.
+    let pid = i32::try_from(pid).ok().filter(|pid| *pid != 0);
+    pid.is_some_and(|pid| kill(Pid::from_raw(pid), None) != Err(Errno::ESRCH))
 }
 
 /// Assumes that the process exists, because this platform cannot check.
