@@ -128,6 +128,11 @@ impl Config {
         self.rules_version >= 4
     }
 
+    /// SERVICE: above its ceiling, a rollout always removed workers of the current template.
+    pub(crate) fn spares_ready_workers(&self) -> bool {
+        self.rules_version >= 4
+    }
+
     /// SIZE: a deferred resize was taken back after 30 seconds.
     pub(crate) fn waits_for_preempted_pods(&self) -> bool {
         self.rules_version >= 4

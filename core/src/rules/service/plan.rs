@@ -34,6 +34,8 @@ pub(crate) struct Rollout {
     pub updated_excess: u64,
     /// MOVE: the part of `updated_excess` that only makes room for displaced workers.
     pub yielding: u64,
+    /// The part of `updated_excess` that only the ceiling requires.
+    pub above_ceiling: u64,
     /// Workers to create from the previous template, because the floor needs them.
     pub outdated_missing: u64,
     /// Workers to create from the current template.
@@ -70,6 +72,7 @@ impl Rollout {
                     .max(outdated.saturating_sub(target)),
                 updated_excess,
                 yielding: 0,
+                above_ceiling: 0,
                 outdated_missing,
                 updated_missing: missing - outdated_missing,
                 surge: current.saturating_sub(target).min(surge),
@@ -94,6 +97,7 @@ impl Rollout {
             outdated_excess,
             updated_excess: surplus.max(yielding),
             yielding: yielding.saturating_sub(surplus),
+            above_ceiling: surplus - updated.saturating_sub(target),
             outdated_missing,
             updated_missing: target.saturating_sub(updated).min(room - outdated_missing),
             surge: surge.min(outdated),
@@ -190,8 +194,26 @@ impl Planner<'_> {
             let victims = self.least_useful(summary, summary.excess(), |it| !it.is_displaced());
             return self.remove_workers(summary, victims, Why::Shrink1);
         };
-        self.remove_outdated(summary, service, rollout.outdated_excess);
-        self.remove_updated(summary, rollout.updated_excess - rollout.yielding);
+        let spared = self.spared_updated(summary, rollout);
+        self.remove_outdated(summary, service, rollout.outdated_excess + spared);
+        self.remove_updated(summary, rollout.updated_excess - rollout.yielding - spared);
+    }
+
+    /// Returns how many Ready workers of the current template stay although the group is above its
+    /// ceiling, because outdated workers that have not started can go instead.
+    fn spared_updated(&self, summary: &GroupSummary<'_>, rollout: Rollout) -> u64 {
+        if rollout.above_ceiling == 0 || !self.config.spares_ready_workers() {
+            return 0;
+        }
+        let (mut unready, mut unstarted) = (0, 0_u64);
+        let workers = self.snapshot.current(summary.group);
+        for (_, worker) in workers.filter(|(_, it)| !it.is_displaced()) {
+            unready += u64::from(!worker.outdated && !worker.is_pod_ready());
+            unstarted += u64::from(worker.outdated && !worker.needs_drain(self.config));
+        }
+        let ready = (rollout.updated_excess - rollout.yielding).saturating_sub(unready);
+        let substitutes = unstarted.saturating_sub(rollout.outdated_excess);
+        rollout.above_ceiling.min(ready).min(substitutes)
     }
 
     /// Removes up to `count` outdated workers, as far as `max_draining` allows.
