@@ -7,25 +7,25 @@ assets := control_plane runtime spark_assets
 compilation := binaries build clippy
 
 # The tests that need no root, by area.
-spark := spark/allocator.test_policies spark/allocator.test_differential spark/allocator.test_memory spark_unit
+master := spark/master.test_spark.Short.test_an_unchanged_program_survives_the_loss_of_an_executor_and_of_evenkeel
+spark := spark/allocator.test_policies spark/allocator.test_differential spark/allocator.test_memory spark_unit $(master)
 operator := suite/operator suite/operator.differential suite/manifests
 kubernetes := $(addprefix suite/,rules_on_kube end_to_end conformance_kube fidelity deployment kube_server control_plane authority tools)
 rust := tests $(operator) $(kubernetes) suite/dependencies
-longest := suite/operator python suite/rules_on_kube spark/allocator.test_memory suite/conformance_kube
-# These compare random sequences with Spark's allocator, a Deployment and the API server. They run with their area, and each night.
-comparisons := spark/allocator.test_differential suite/operator.differential suite/fidelity
-change := $(filter-out $(comparisons),binaries control_plane spark_assets $(compilation) $(longest) $(rust) $(spark) lint)
+longest := suite/operator python suite/rules_on_kube suite/conformance_kube
+# These compare random sequences with a Deployment and the API server, or start many JVMs. They run with their area, and each night.
+slow := suite/operator.differential suite/fidelity spark/allocator.test_differential spark/allocator.test_memory $(master)
+change := $(filter-out $(slow),binaries control_plane spark_assets $(compilation) $(longest) $(rust) $(spark) lint)
 
-# What .ci/run adds: the real node, a test of the Spark masters, and the README's demo.
+# What .ci/run adds: the real node with the first of these Spark tests, and the README's demo.
 spark_on_node := spark_on_node/allocator.test_cluster_mode.Short spark_on_node/allocator.test_scale_in.Short spark_rollback \
   spark_on_node/allocator.test_memory_on_node.OversizedTask.test_python_job_survives_a_killed_worker
-master := spark/master.test_spark.Short.test_an_unchanged_program_survives_the_loss_of_an_executor_and_of_evenkeel
-run := binaries $(assets) $(compilation) suite/node $(spark_on_node) $(change) $(master) demo
+run := binaries $(assets) $(compilation) suite/node $(firstword $(spark_on_node)) $(change) demo
 
 # Selections from `tests`, which compile only what they need.
 areas := area/core area/library area/cli area/docs
-# These parts run only by name. .ci/nightly runs them.
-on_request := $(comparisons) browser dask_pods openapi rustdoc suite/chaos
+# These parts run only by name or with their area. .ci/nightly runs their tests.
+on_request := $(slow) $(spark_on_node) browser dask_pods openapi rustdoc suite/chaos
 
 groups := change run assets spark operator kubernetes node core library cli docs
 parts := $(sort $(run) $(areas) $(on_request) python_exit)

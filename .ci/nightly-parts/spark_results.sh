@@ -14,6 +14,7 @@ check() (
   cd adapters/spark/tests && RESULT_SEEDS=$first..$((first + 15)) GENERATED_SEEDS=$first..$((first + 60)) \
     "$up" python3 -m unittest -v "$@"
 )
+step known-seeds .ci/run spark_rollback
 step 3.5.10 with_spark 3.5.10 check allocator.test_results.{Races,Evictions,Seeds}
 step 4.0.5 with_spark 4.0.5 check allocator.test_workloads.{Lakehouse,Libraries} allocator.test_generated
 step 4.1.4 with_spark 4.1.4 check allocator.test_results.{Short,Rollback} allocator.test_workloads.Comet

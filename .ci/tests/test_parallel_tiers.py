@@ -11,7 +11,7 @@ from pathlib import Path
 
 CI = Path(__file__).resolve().parents[1]
 SCRIPTS = {path.stem for path in (CI / "parts").glob("*.sh")}
-NIGHTLY = {"browser", "dask_pods", "openapi", "rustdoc"}
+NIGHTLY = {"browser", "dask_pods", "openapi", "rustdoc", "spark_rollback"}
 NEED_ROOT = {"runtime", "dask_pods", "spark_on_node", "suite/node"}
 ENV = {"PATH": os.environ["PATH"], "JOBS": "4"}
 
