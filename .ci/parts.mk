@@ -12,7 +12,7 @@ spark := spark/allocator.test_policies spark/allocator.test_differential spark/a
 operator := suite/operator suite/operator.differential suite/manifests
 kubernetes := $(addprefix suite/,rules_on_kube end_to_end conformance_kube fidelity deployment kube_server control_plane authority tools)
 rust := tests $(operator) $(kubernetes) suite/dependencies
-longest := suite/operator python suite/rules_on_kube suite/conformance_kube
+longest := spark/allocator.test_policies tests suite/operator suite/end_to_end suite/rules_on_kube python suite/conformance_kube
 # These compare random sequences with a Deployment and the API server, or start many JVMs. They run with their area, and each night.
 slow := suite/operator.differential suite/fidelity spark/allocator.test_differential spark/allocator.test_memory $(master)
 change := $(filter-out $(slow),binaries control_plane spark_assets $(compilation) $(longest) $(rust) $(spark) lint)
@@ -55,13 +55,8 @@ clippy: build
 $(rust) suite/node demo: clippy
 # The suites mostly wait, so this busy part runs beside them instead of beside the compiler.
 python: clippy
-# These parts measure response times or count requests, which fails on an overloaded machine. They run after the others.
-sensitive := tests suite/end_to_end
-# They leave some CPU time for this part, which waits most of the time.
-last := $(sensitive) spark/allocator.test_policies
-$(last): $(filter-out $(last),$(foreach name,$(tier),$($(name))))
 # This test has a documented time limit, so it runs alone.
-python_exit: $(last)
+python_exit: $(foreach name,$(tier),$($(name)))
 endif
 
 # Compilation yields to the tests, which have timeouts, but only a little, because the Rust tests wait for it.
