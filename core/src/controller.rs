@@ -109,7 +109,7 @@ impl Controller {
         if self.shutdown.is_finished() || !self.list_watch.accepts(at, &input) {
             return;
         }
-        let inherited = self.merge_orders(&input);
+        let inherited = self.merge_orders(at, &input);
         if let Input::Desired(change) = &mut input {
             self.resume_if_needed(change);
             self.desired.apply(change);

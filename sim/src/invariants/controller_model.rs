@@ -286,7 +286,8 @@ impl ControllerModel {
                 }
                 LeaseResult::Renewed { until } => {
                     self.held_until = Some(*until);
-                    self.overrides_suspension = false;
+                    // An expired renewal does not show that the engine spoke to the leader.
+                    self.overrides_suspension &= *until <= now;
                     self.saved_suspension =
                         self.pending_suspension.unwrap_or(self.saved_suspension);
                 }

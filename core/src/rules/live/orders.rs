@@ -7,7 +7,7 @@ use crate::{
     observed::Input,
     output::{Cause, Why},
     snapshot::{Reducer, Snapshot, keys_where},
-    types::ExecutorId,
+    types::{ExecutorId, Time},
 };
 use im::OrdMap;
 use serde::{Deserialize, Serialize};
@@ -55,7 +55,7 @@ impl Controller {
 
     /// Records the requests in `input` that take precedence over a checkpoint. If `input` brings a
     /// checkpoint, returns the change to apply after it.
-    pub(crate) fn merge_orders(&mut self, input: &Input) -> Option<DesiredChange> {
+    pub(crate) fn merge_orders(&mut self, now: Time, input: &Input) -> Option<DesiredChange> {
         if !self.config.saves_orders() {
             return None;
         }
@@ -67,7 +67,8 @@ impl Controller {
                 orders.overrides_halt |= change.resume_after_halt && !leadership.is_held();
                 None
             }
-            Input::Lease(LeaseResult::Renewed { .. }) => {
+            // After an expired renewal, another controller may have led before the request came.
+            Input::Lease(LeaseResult::Renewed { until }) if *until > now => {
                 orders.overrides_suspension = false;
                 None
             }
