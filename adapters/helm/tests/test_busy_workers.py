@@ -80,6 +80,22 @@ def test_worker_that_crashes_at_every_start_goes_although_its_sidecar_runs():
     until("the pod is deleted", lambda: not pods("tasks"), timeout=90)
 
 
+def test_task_outlives_a_scale_in_while_its_sidecar_cannot_start():
+    pod = with_containers(worker=SERVER.replace("idle", "busy"), proxy=SIDECAR)
+    pod["containers"][1]["image"] = "missing:1"
+    apply(fleet("tasks", pod, probe={"port": 8080, "path": "/state"}))
+    until("the status names the image", lambda: "missing:1" in json.dumps(get("fleet tasks").get("status")))
+    until("the worker is busy", lambda: get("fleet tasks")["status"]["busyReplicas"] == 1)
+    (name,) = pods("tasks")
+    assert get(f"pod {name}")["status"]["phase"] == "Pending"
+    sh("kubectl scale fleet/tasks --replicas=0")
+    until("the worker drains", lambda: get("fleet tasks")["status"]["drainingReplicas"] == 1)
+    time.sleep(6)  # one round of probes
+    assert "deletionTimestamp" not in get(f"pod {name}")["metadata"]
+    sh(f"kubectl exec {name} -c worker -- sh -c 'echo idle >/tmp/www/state'")
+    until("the pod is deleted", lambda: not pods("tasks"), timeout=90)
+
+
 def test_release_that_never_answers_goes_at_its_rollback():
     probe = {"port": 8080, "path": "/state"}
     good = start(busybox(SERVER), probe=probe)

@@ -19,7 +19,7 @@ use evenkeel_core::{
     input::Failure,
     observed::{ClusterMetric, Input, Outcome, Refusal, Report},
     output::{Action, Cause, Notice},
-    plan::{Class, GroupStatus, Unmet},
+    plan::{Class, GroupStatus, Reason, Unmet},
 };
 use evenkeel_port::{
     Cluster,
@@ -340,6 +340,14 @@ impl PendingReasons {
                     .or_default() += 1;
             }
         }
+        // A worker can run while another container of its pod cannot start.
+        let groups = status.groups.iter();
+        for (group, _) in groups.filter(|(_, it)| it.reasons.contains_key(&Reason::PodNotReady)) {
+            for reason in unready(snapshot, group).filter_map(|id| self.reason_for(id)) {
+                let key = (group.clone(), Unmet::WaitingForRegistration, reason.says);
+                *counted.entry(key).or_default() += 1;
+            }
+        }
         let mut reasons = Reasons::new();
         let mut add =
             |group: &Group, unmet: Unmet, executors: u64, failed: bool, message: String| {
@@ -404,6 +412,13 @@ fn unmet_for_failures(group: &GroupStatus) -> Option<Unmet> {
 fn pending<'a>(snapshot: &'a Snapshot, group: &'a Group) -> impl Iterator<Item = ExecutorId> {
     snapshot.executors_in(group).filter_map(|(id, executor)| {
         matches!(executor.class()?, Class::Created | Class::Pending).then_some(id)
+    })
+}
+
+/// Returns the group's running executors whose pods are not Ready.
+fn unready<'a>(snapshot: &'a Snapshot, group: &'a Group) -> impl Iterator<Item = ExecutorId> {
+    snapshot.executors_in(group).filter_map(|(id, executor)| {
+        (executor.class()? == Class::Running && !executor.is_pod_ready()).then_some(id)
     })
 }
 
