@@ -80,7 +80,7 @@ pub async fn ramp(env: &mut TestEnv) {
     );
 }
 
-/// Another client deletes 50 of 100 pods. Each is replaced within 2 seconds, and the target is
+/// Another client deletes 50 of 100 pods. Each is replaced without a backoff, and the target is
 /// never exceeded.
 pub async fn deleted_by_kubectl(env: &mut TestEnv) {
     const TARGET: usize = 100;
@@ -153,8 +153,9 @@ pub async fn deleted_by_kubectl(env: &mut TestEnv) {
             took > SignedDuration::from_millis(-100),
             "a create before its deletion: {took}"
         );
+        // A backoff would take 30 seconds. The benchmark `ramp` times a replacement.
         assert!(
-            took <= SignedDuration::from_secs(2),
+            took <= SignedDuration::from_secs(10),
             "{took} for a replacement"
         );
         slowest = slowest.max(took);
