@@ -533,7 +533,9 @@ impl ControlPlane {
             .expect("failed to run sh");
         let [stdout, errors] = [output.stdout, output.stderr]
             .map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
-        let succeeded = output.status.success() && !errors.contains("Warning");
+        // A newer kubectl prints a warning of its own for every rollback of an applied object.
+        let is_warning = |line: &str| line.contains("Warning") && !line.contains("Rolling back");
+        let succeeded = output.status.success() && !errors.lines().any(is_warning);
         assert!(succeeded, "{line}: {stdout}{errors}");
         stdout
     }

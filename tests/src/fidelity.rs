@@ -38,6 +38,7 @@ mod random;
 mod served;
 mod session;
 mod steps;
+mod versions;
 
 pub use self::{
     fake::FakeServer,
@@ -52,6 +53,7 @@ pub use self::{
     session::{Session, run},
     steps::{Site, Step, steps},
 };
+pub use versions::portable_message;
 
 use async_trait::async_trait;
 use evenkeel::{

@@ -59,14 +59,18 @@ fn main() {
             failed.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
             Ok(())
         });
-        let too_old = minor.is_some_and(|minor| minor < case.since);
-        if too_old {
+        let required = match minor {
+            Some(minor) if minor < case.since => Some(format!("1.{} or later", case.since)),
+            Some(minor) if minor > case.until => Some(format!("1.{} or earlier", case.until)),
+            _ => None,
+        };
+        if let Some(required) = &required {
             evenkeel_tests::skip_named(
                 &format!("{variant}::{}", case.name),
-                &format!("requires Kubernetes 1.{} or later", case.since),
+                &format!("requires Kubernetes {required}"),
             );
         }
-        trial.with_ignored_flag(missing || too_old)
+        trial.with_ignored_flag(missing || required.is_some())
     });
     let conclusion = libtest_mimic::run(&arguments, trials.collect());
     // Drop explicitly, because `exit` runs no destructors.

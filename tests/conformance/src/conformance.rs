@@ -94,6 +94,8 @@ pub struct Case {
     pub alone: bool,
     /// The first Kubernetes minor version with this behavior.
     pub since: u32,
+    /// The last Kubernetes minor version with this behavior.
+    pub until: u32,
     /// Runs the case. Panics if the adapter fails it.
     pub run: fn(Arc<dyn Stage>) -> LocalBoxFuture<'static, ()>,
 }
@@ -140,6 +142,7 @@ macro_rules! cases {
             name: concat!(stringify!($module), "::", stringify!($case)),
             alone: cases!(@alone $($($tag)*)?),
             since: cases!(@since $($($tag)*)?),
+            until: cases!(@until $($($tag)*)?),
             run: |stage| Box::pin(async move { $module::$case(&*stage).await }),
         }),*];
     };
@@ -147,6 +150,8 @@ macro_rules! cases {
     (@alone $($other:tt)*) => { false };
     (@since since $minor:literal) => { $minor };
     (@since $($other:tt)*) => { 0 };
+    (@until until $minor:literal) => { $minor };
+    (@until $($other:tt)*) => { u32::MAX };
 }
 
 cases! {
@@ -193,7 +198,8 @@ cases! {
     claims::pod_reports_its_assigned_claim if Claims,
     resizing::requested_and_actual_memory_are_reported if Resize,
     resizing::deferred_and_infeasible_are_reported if Resize,
-    resizing::node_without_resize_support_is_invalid if Resize,
+    // Later versions assume that every node supports resizes.
+    [until 37] resizing::node_without_resize_support_is_invalid if Resize,
     resizing::memory_is_not_reported_without_a_limit if Resize,
     resizing::resize_is_idempotent if Resize,
     resizing::wrong_uid_returns_changed if Resize,

@@ -1,6 +1,7 @@
 //! Fixed requests in the form in which the Kubernetes adapter sends them: for owners, Jobs, Secrets,
 //! Events, dry runs and reviews. Responses are reduced to the fields that the adapter reads.
 
+use super::{portable_message, session::WRONG_UID};
 use crate::control_plane::to_refused;
 use http::{Request, header};
 use jiff::Timestamp;
@@ -19,7 +20,6 @@ const JSON: &str = "application/json";
 const METADATA_ONLY: &str =
     "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json";
 const TIME: &str = "2026-01-01T00:00:01.500000Z";
-const WRONG_UID: &str = "6f2c1b0a-0000-4000-8000-000000000001";
 
 /// The fields that are compared.
 const FIELDS: [&str; 23] = [
@@ -82,7 +82,10 @@ impl Recorder {
         let (response, compared) = match response.map_err(to_refused) {
             Ok(response) => (Value::clone(&response), self.reduce(response)),
             Err(it) => {
-                let error = json!({"code": it.code, "reason": it.reason, "message": it.message});
+                // Before Kubernetes 1.38, an unknown path gets a response in plain text.
+                let reason = Some(&it.reason).filter(|_| it.message != "404 page not found");
+                let message = portable_message(&it.message);
+                let error = json!({"code": it.code, "reason": reason, "message": message});
                 (error.clone(), error)
             }
         };
@@ -102,8 +105,9 @@ impl Recorder {
     }
 
     fn reduce(&mut self, mut object: Value) -> Value {
-        if object["items"].is_array() {
-            // Other clients change the revision of a real list.
+        if object["items"].is_array() || object["kind"] == "Status" {
+            // Other clients change the revision of a real list, and a status has one only from
+            // Kubernetes 1.38 on.
             object["metadata"].take();
         }
         let metadata = &object["metadata"];

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A UID that no object has.
-const WRONG_UID: &str = "6f2c1b0a-0000-4000-8000-000000000001";
+pub(super) const WRONG_UID: &str = "6f2c1b0a-0000-4000-8000-000000000001";
 /// A revision below all real ones.
 const WRONG_REVISION: u64 = 1;
 /// Name of the sentinel pod that marks the end of a watch.

@@ -273,6 +273,9 @@ pub async fn memory_grown(env: &mut TestEnv) {
 
 /// An executor on a node without resize support keeps running unchanged.
 pub async fn memory_not_grown(env: &mut TestEnv) {
+    if env.plane.minor_version().await > 37 {
+        return evenkeel_tests::skip("requires Kubernetes 1.37 or earlier, to reject the resize");
+    }
     let fleet = env.fleet("not-grown").await;
     let user = owner_reader_kubeconfig(env).await;
     let group = GroupConfig {

@@ -130,9 +130,10 @@ pub(super) async fn finalizer_blocks_removal(stage: &dyn Stage) {
     assert_eq!((held.deleting, held.revision), (Some(0), revision));
     let patched_at = stage.finalizers(&name(1), &[]).await;
     let removed = watch.expect_left().await;
+    // From Kubernetes 1.38 on, the patch's response has the revision of the removal.
     assert!(
-        removed.revision > patched_at,
-        "{} is not after {patched_at}",
+        removed.revision >= patched_at && removed.revision > held.revision,
+        "{} is before {patched_at}, or not after the delete",
         removed.revision
     );
 }
