@@ -16,6 +16,7 @@ mod purity;
 mod reasons;
 mod redact;
 mod reporting;
+mod retention;
 mod scenarios;
 mod takeover;
 mod types;

@@ -104,10 +104,13 @@ fn a_late_copy_finishes_its_task() {
     assert_eq!(run_with_evictions(14_202_221, false).violation, None);
 }
 
-/// A late copy has an outdated template that no other pod has, so it drains without SIGTERM.
+/// A late copy has an outdated template that no other pod has. In the last two seeds it is never
+/// idle, so only SIGTERM removes it.
 #[test]
-fn a_late_copy_of_a_forgotten_template_is_removed() {
-    for seed in [31_001_252, 31_003_856, 31_003_896, 31_004_806] {
+fn a_late_copy_of_an_unused_template_is_drained_by_sigterm() {
+    for seed in [
+        31_001_252, 31_003_856, 31_003_896, 31_004_806, 79_001_974, 79_002_886,
+    ] {
         assert_eq!(
             run_with_evictions(seed, false).violation,
             None,

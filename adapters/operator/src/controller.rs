@@ -22,7 +22,7 @@ use evenkeel_api::labels;
 use evenkeel_core::{
     ExecutorId, ExecutorState, Snapshot,
     observed::RecordedState,
-    operator::{marks::Templates, probes::Intake, sigterm::Sigterm},
+    operator::{marks::Templates, probes::Intake, retention::RecentTemplates, sigterm::Sigterm},
     output::Notice,
     plan::Class,
 };
@@ -67,6 +67,8 @@ pub(super) struct Controller {
     endpoint: Arc<Endpoint>,
     sources: Sources,
     sigterm: Sigterm,
+    /// The templates that `sources` and `sigterm` describe.
+    recent: RecentTemplates,
     /// When the latest worker has started, until all workers have answered their probe.
     worker_started_at: Option<Instant>,
     /// The workers that were chosen for removal since the last poll.
@@ -112,6 +114,8 @@ impl Controller {
         }
         let (mut sigterm, before) = (stored.sigterm(), History::of(stored).last_valid(fleet));
         sigterm.on_spec(before.as_ref().map(Spec::sigterm), spec.sigterm());
+        let stored_templates = sources.probed.keys().chain(&sources.reporting);
+        let recent = RecentTemplates::new(stored_templates.chain(&sigterm.templates).copied());
         let backend = Backend {
             kube: Some(cluster.direct()),
             cluster: Arc::new(cluster),
@@ -151,6 +155,7 @@ impl Controller {
             endpoint,
             sources,
             sigterm,
+            recent,
             worker_started_at: None,
             chosen: BTreeSet::new(),
             next_extra_poll: Instant::now(),
@@ -208,11 +213,10 @@ impl Controller {
         self.hooks.pods.cluster.set_object_labels(fleet.labels());
     }
 
-    /// Returns whether the controller cannot switch to `spec` while it runs. Removing the probe is
-    /// such a change, because the controller cannot forget that workers have responded.
+    /// Returns whether the controller cannot switch to `spec` while it runs. Removing a template's
+    /// probe is such a change, because the controller cannot forget that workers have responded.
     pub fn must_restart_for(&self, spec: &Spec) -> bool {
-        let loses_probe = self.spec.probe.is_some() && spec.probe.is_none();
-        loses_probe && spec.template() == self.spec.template()
+        spec.probe.is_none() && self.sources.probed.contains_key(&spec.template())
             || !changed_immutable_keys(&self.spec.settings.keys, &spec.settings.keys).is_empty()
     }
 
@@ -248,21 +252,22 @@ impl Controller {
         };
     }
 
-    /// Records which templates report, and forgets those that neither the spec nor a worker uses.
+    /// Records which templates report, and forgets those that have long been unused.
     fn update_sources(&mut self, snapshot: &Snapshot) {
         let live = || snapshot.executors().filter(|(_, it)| !it.has_ended());
         let templates = live().map(|(_, worker)| worker.template());
-        let in_use: BTreeSet<u64> = templates.chain(self.spec.templates()).collect();
+        let now = self.hooks.pods.context.now();
+        let recent = (self.recent).update(now, templates.chain(self.spec.templates()));
         let Sources {
             reporting,
             probed,
             samples,
         } = &mut self.sources;
-        reporting.retain(|hash| in_use.contains(hash));
-        probed.retain(|hash, _| in_use.contains(hash));
+        reporting.retain(|hash| recent.contains(hash));
+        probed.retain(|hash, _| recent.contains(hash));
         let probes = probed.values().chain(&self.spec.probe);
-        samples.retain(&probes.filter_map(Probe::series).collect(), &in_use);
-        self.sigterm.update(&in_use);
+        samples.retain(&probes.filter_map(Probe::series).collect(), &recent);
+        self.sigterm.update(&recent);
         let reporters = live().filter(|(_, worker)| worker.reports_itself());
         reporting.extend(reporters.map(|(_, worker)| worker.template()));
         self.update_pod_policy();
@@ -400,6 +405,7 @@ impl Controller {
             terminating,
             old_release,
             crashing_pod: crashing.map(|id| self.hooks.pods.name(id)),
+            has_probe: self.spec.probe.is_some(),
             probe_error: self.prober.error(),
             drains: self.drains.status.clone(),
             allows_evictions: self.drains.allows_evictions,

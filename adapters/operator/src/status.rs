@@ -106,6 +106,8 @@ pub(super) struct Observation {
     pub old_release: OldRelease,
     /// A pod with the current template that is in a crash loop.
     pub crashing_pod: Option<String>,
+    /// Whether the spec has a probe.
+    pub has_probe: bool,
     /// Why the latest probe of some worker has failed.
     pub probe_error: Option<String>,
     /// Whether a worker with the current template has reported or responded to a probe.
@@ -355,7 +357,7 @@ impl Status {
             // Without workers, nothing shows whether they would respond to the probe.
             let has_no_workers = observation.fleet.groups[GROUP].current == 0;
             let is_kept = has_no_workers && self.condition(REPORTING).is_some();
-            match is_kept && !observation.sources.probed.is_empty() {
+            match is_kept && observation.has_probe {
                 true => set(REPORTING, true, "WorkersReport", ""),
                 false => set(REPORTING, is_true, reason, &message),
             }
@@ -543,6 +545,7 @@ mod tests {
             terminating: 0,
             old_release: OldRelease::default(),
             crashing_pod: None,
+            has_probe: true,
             probe_error: None,
             has_reported: true,
             has_any_reported: true,

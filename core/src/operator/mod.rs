@@ -15,6 +15,7 @@ pub mod gates;
 pub mod marks;
 pub mod probes;
 pub mod references;
+pub mod retention;
 pub mod sigterm;
 pub mod takeover;
 pub mod tokens;

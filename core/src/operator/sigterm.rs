@@ -51,12 +51,12 @@ impl Sigterm {
         };
     }
 
-    /// Keeps only the templates that the spec or a worker uses.
-    pub fn update(&mut self, in_use: &BTreeSet<u64>) {
+    /// Keeps only the [`recent`](super::retention::RecentTemplates) templates.
+    pub fn update(&mut self, recent: &BTreeSet<u64>) {
         if std::mem::take(&mut self.adds_existing) {
-            self.templates.clone_from(in_use);
+            self.templates.clone_from(recent);
         }
-        self.templates.retain(|hash| in_use.contains(hash));
+        self.templates.retain(|hash| recent.contains(hash));
     }
 
     /// Returns whether the worker finishes its tasks on SIGTERM.

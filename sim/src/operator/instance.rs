@@ -11,6 +11,7 @@ use evenkeel::{
             evictions::Removal,
             marks::{Marks, Patch, Templates},
             probes::{self, Answer, Probes},
+            retention::RecentTemplates,
             sigterm::Sigterm,
             tokens::MissingTokens,
         },
@@ -50,6 +51,7 @@ pub(super) struct Instance {
     /// The workers that were chosen for removal since the simulation last looked.
     pub chosen: Vec<ExecutorId>,
     pub sigterm: Sigterm,
+    recent: RecentTemplates,
     /// The hash of the spec's template.
     template: u64,
     plan: Plan,
@@ -73,6 +75,7 @@ impl Instance {
             watch: None,
             outbox: Vec::new(),
             chosen: Vec::new(),
+            recent: RecentTemplates::new(stored.iter().copied()),
             sigterm: Sigterm::new(stored),
             template: 0,
             plan: plan.clone(),
@@ -187,8 +190,8 @@ impl Instance {
     fn poll(&mut self, now: Time) {
         let snapshot = self.controller.snapshot().clone();
         let templates = snapshot.executors().map(|(_, worker)| worker.template());
-        self.sigterm
-            .update(&templates.chain([self.template]).collect());
+        let recent = self.recent.update(now, templates.chain([self.template]));
+        self.sigterm.update(&recent);
         for report in self.sigterm.due(&snapshot) {
             self.observe(now, report.into());
         }

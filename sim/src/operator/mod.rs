@@ -8,8 +8,7 @@
 //! - **W2**: once requests succeed again, every unwanted pod without a task goes within a bound.
 //!   Crash loops and hung releases are not healed for that.
 //! - **W3**: while requests succeed, a chosen worker that finishes its tasks on SIGTERM gets that
-//!   signal within a bound, however busy it is. That excludes a late copy of an outdated template's
-//!   last pod, because the operator has forgotten that template.
+//!   signal within a bound, however busy it is.
 //! - **W4**: once requests succeed again, every evicted pod without a task goes within a bound. A
 //!   dry run removes none.
 //!

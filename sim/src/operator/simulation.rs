@@ -49,8 +49,6 @@ pub(super) struct Simulation {
     pub pods: BTreeMap<ExecutorId, Pod>,
     /// The workers whose Secrets exist.
     pub secrets: BTreeSet<ExecutorId>,
-    /// How many pods each ID has had.
-    creates: BTreeMap<ExecutorId, u32>,
     pub instance: Option<Instance>,
     pub outages: Outages,
     /// `None` in a run without evictions.
@@ -103,7 +101,6 @@ impl Simulation {
             rng,
             pods: BTreeMap::new(),
             secrets: BTreeSet::new(),
-            creates: BTreeMap::new(),
             instance: None,
             outages: Outages::default(),
             evictions: None,
@@ -383,7 +380,6 @@ impl Simulation {
             && !self.secrets.contains(&id_of(name));
         let pod = Pod::new(template.expect("a hash"), node, lacks_secret);
         self.pods.insert(id_of(name), pod);
-        *self.creates.entry(id_of(name)).or_default() += 1;
     }
 
     fn patch(&mut self, patch: &Patch) {
@@ -521,17 +517,14 @@ impl Simulation {
             self.recovers_at = self.now.after(RECOVERY_BOUND);
         }
         let incarnation = self.instance.as_ref().map(|it| it.incarnation);
-        let is_overdue = |id: &ExecutorId, pod: &Pod| {
-            let is_forgotten =
-                self.creates[id] > 1 && !self.sigterm_templates.contains(&pod.template);
+        let is_overdue = |pod: &Pod| {
             let choice = pod.last_choice.filter(|(by, _)| Some(*by) == incarnation);
             let deadline = choice.map(|(_, at)| at.after(SIGTERM_BOUND).max(self.recovers_at));
             self.plan.handles_sigterm(pod.template)
                 && !pod.is_deleted
-                && !is_forgotten
                 && deadline.is_some_and(|deadline| self.now > deadline)
         };
-        if let Some((id, _)) = self.pods.iter().find(|(id, pod)| is_overdue(id, pod)) {
+        if let Some((id, _)) = self.pods.iter().find(|(_, pod)| is_overdue(pod)) {
             self.violate(
                 "W3",
                 format!("pod {id} was chosen, but has not got SIGTERM"),

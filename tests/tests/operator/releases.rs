@@ -237,6 +237,14 @@ async fn drain_by_sigterm(cluster: &Cluster) -> Probed {
         .until(cluster, "they are gone", is_ready_with(1, 1))
         .await;
     assert_eq!(remaining, names[2..]);
+    // A late copy of an old pod would be drained and probed like the original.
+    for field in ["sigtermTemplates", "probedTemplates"] {
+        let status = cluster.sh("kubectl -n signaled get fleet tasks -o jsonpath={.status}");
+        let status: Value = serde_json::from_str(&status).expect("JSON");
+        let (list, map) = (status[field].as_array(), status[field].as_object());
+        let remembered = list.map(Vec::len).or(map.map(serde_json::Map::len));
+        assert_eq!(remembered, Some(3), "{status}");
+    }
     cluster.sh("evenkeel wait tasks -n signaled --timeout 1m");
     assert!(
         !cluster
