@@ -155,7 +155,10 @@ fn format_executors(executors: &[Executor]) -> String {
             let _ = write!(state, ", hired by {user}");
         }
         if let Some(rule) = &executor.leaves_by {
-            let _ = write!(state, ", terminating ({rule})");
+            if executor.class != "terminating" {
+                state += ", terminating";
+            }
+            let _ = write!(state, " ({rule})");
         }
         let age = executor.age_ms.map_or_else(|| "-".to_owned(), format_age);
         [executor.id.clone(), executor.group.clone(), age, state]
@@ -207,6 +210,19 @@ mod tests {
             "failures": 0, "unmet": {}, "reasons": [reason]});
         let fleet = json!({"fleet": "shop", "now": 0, "groups": {"a": group}, "findings": []});
         format_fleet(&serde_json::from_value(fleet).expect("valid status"))
+    }
+
+    #[test]
+    fn an_executor_is_called_terminating_once() {
+        for (class, state) in [
+            ("running", "running, terminating (SHRINK)"),
+            ("terminating", "  terminating (SHRINK)"),
+        ] {
+            let executor = json!({"id": "1-1", "group": "a", "class": class,
+                "registered": false, "leaves_by": "SHRINK"});
+            let text = format_executors(&[serde_json::from_value(executor).expect("valid")]);
+            assert!(text.contains(state), "{text}");
+        }
     }
 
     #[test]
