@@ -144,7 +144,7 @@ impl Process {
         let words = times.map(|it| [it.as_secs(), it.subsec_nanos().into()].map(u64::to_ne_bytes));
         if let Some(address) = self.clocks {
             // If the process has ended, its next step says so.
-            _ = (self.tracee).write(address, words.as_flattened().as_flattened());
+            _ = (self.tracee.memory).write(address, words.as_flattened().as_flattened());
         }
     }
 

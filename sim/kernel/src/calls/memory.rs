@@ -13,19 +13,19 @@ pub const MAX_TRANSFER: usize = 16 << 20;
 impl Context<'_> {
     pub(super) fn load<const N: usize>(&self, address: u64) -> Result<[u8; N]> {
         let mut bytes = [0; N];
-        self.process.tracee.read(address, &mut bytes)?;
+        self.process.tracee.memory.read(address, &mut bytes)?;
         Ok(bytes)
     }
 
     pub(super) fn load_words<const N: usize>(&self, address: u64) -> Result<[u64; N]> {
         let mut words = [[0; 8]; N];
-        (self.process.tracee).read(address, words.as_flattened_mut())?;
+        (self.process.tracee.memory).read(address, words.as_flattened_mut())?;
         Ok(words.map(u64::from_ne_bytes))
     }
 
     pub(super) fn load_path(&self, address: u64) -> Result<PathBuf> {
         let mut bytes = vec![0; libc::PATH_MAX as usize];
-        let length = self.process.tracee.read_some(address, &mut bytes)?;
+        let length = self.process.tracee.memory.read_some(address, &mut bytes)?;
         let end = bytes[..length].iter().position(|byte| *byte == 0);
         bytes.truncate(end.ok_or(Errno::ENAMETOOLONG)?);
         Ok(OsString::from_vec(bytes).into())
@@ -34,7 +34,7 @@ impl Context<'_> {
     /// Writes to memory, and returns 0. A null pointer means that the caller wants no result.
     pub(super) fn store(&self, address: u64, bytes: &[u8]) -> Result {
         if address != 0 {
-            self.process.tracee.write(address, bytes)?;
+            self.process.tracee.memory.write(address, bytes)?;
         }
         Ok(0)
     }
@@ -81,7 +81,7 @@ impl Context<'_> {
         for &(address, length) in buffers {
             let part;
             (part, rest) = rest.split_at_mut(rest.len().min(length as usize));
-            self.process.tracee.read(address, part)?;
+            self.process.tracee.memory.read(address, part)?;
         }
         Ok(bytes)
     }
@@ -92,7 +92,7 @@ impl Context<'_> {
         for &(address, length) in buffers {
             let part;
             (part, rest) = rest.split_at(rest.len().min(length as usize));
-            self.process.tracee.write(address, part)?;
+            self.process.tracee.memory.write(address, part)?;
         }
         Ok(bytes.len() as u64)
     }

@@ -6,19 +6,18 @@ mod affinity;
 mod filter;
 #[path = "../../preload/interface.rs"]
 mod interface;
+mod memory;
 mod spawn;
 
 pub use affinity::OneCpu;
 pub use interface::{BACKTRACE, SUBSCRIPTION};
 
+use memory::Memory;
 use std::{
     fs::{self, File},
     io::{self, Write as _},
     mem,
-    os::{
-        fd::{AsRawFd as _, FromRawFd as _, OwnedFd},
-        unix::fs::FileExt as _,
-    },
+    os::fd::{AsRawFd as _, FromRawFd as _, OwnedFd},
     path::PathBuf,
     thread,
     time::Duration,
@@ -36,7 +35,7 @@ pub struct Tracee {
     /// Becomes readable when the process has ended.
     pidfd: OwnedFd,
     listener: OwnedFd,
-    memory: File,
+    pub memory: Memory,
     /// The auxiliary vector, as the process has received it.
     pub auxv: Vec<u8>,
     is_reaped: bool,
@@ -182,22 +181,9 @@ impl Tracee {
     /// Waits until Linux has cleared the word at `address`, as it does when a thread has exited.
     pub fn wait_until_cleared(&self, address: u64) {
         let mut word = [0; 4];
-        while self.read(address, &mut word).is_ok() && word != [0; 4] {
+        while self.memory.read(address, &mut word).is_ok() && word != [0; 4] {
             thread::yield_now();
         }
-    }
-
-    pub fn read(&self, address: u64, buffer: &mut [u8]) -> Result<(), Errno> {
-        (self.memory.read_exact_at(buffer, address)).map_err(|_| Errno::EFAULT)
-    }
-
-    /// Reads up to the end of the mapping, and returns the number of bytes.
-    pub fn read_some(&self, address: u64, buffer: &mut [u8]) -> Result<usize, Errno> {
-        (self.memory.read_at(buffer, address)).map_err(|_| Errno::EFAULT)
-    }
-
-    pub fn write(&self, address: u64, bytes: &[u8]) -> Result<(), Errno> {
-        (self.memory.write_all_at(bytes, address)).map_err(|_| Errno::EFAULT)
     }
 
     pub fn main_thread(&self) -> u32 {

@@ -1,7 +1,7 @@
 //! Starts a program under the filter, with fixed addresses and without the vDSO.
 
 use super::{
-    Tracee, file_with,
+    Memory, Tracee, file_with,
     filter::{self, BYPASS},
     kill, wait,
 };
@@ -12,7 +12,7 @@ use std::{
     io,
     os::{
         fd::{AsRawFd as _, FromRawFd as _, OwnedFd, RawFd},
-        unix::{ffi::OsStrExt as _, fs::FileExt as _},
+        unix::ffi::OsStrExt as _,
     },
     path::Path,
     ptr,
@@ -94,8 +94,7 @@ impl Tracee {
     /// Takes over a process that ptrace has stopped before the first instruction of its program.
     fn attach(pid: i32, listener: OwnedFd, random: [u8; 16]) -> io::Result<Self> {
         wait(pid);
-        let memory = format!("/proc/{pid}/mem");
-        let memory = File::options().read(true).write(true).open(memory)?;
+        let memory = Memory(pid);
         let (mut stack, register) = (0_u64, libc::RSP as usize * size_of::<u64>());
         // SAFETY: The call writes one register to `stack`.
         unsafe {
@@ -107,7 +106,7 @@ impl Tracee {
                 &raw mut stack
             )
         }?;
-        let auxv = edit_auxv(&memory, stack, random)?;
+        let auxv = edit_auxv(memory, stack, random)?;
         // SAFETY: These calls take no pointers.
         let pidfd = unsafe {
             // Linux 6.6 has added this flag.
@@ -138,10 +137,10 @@ fn pointers(strings: &[CString]) -> Vec<*const c_char> {
 }
 
 /// Removes the vDSO and the real random bytes from a new program's auxiliary vector, and returns that.
-fn edit_auxv(memory: &File, stack: u64, random: [u8; 16]) -> io::Result<Vec<u8>> {
+fn edit_auxv(memory: Memory, stack: u64, random: [u8; 16]) -> io::Result<Vec<u8>> {
     let word_at = |address| {
         let mut word = [0; 8];
-        (memory.read_exact_at(&mut word, address)).map(|()| u64::from_ne_bytes(word))
+        (memory.read(address, &mut word)).map(|()| u64::from_ne_bytes(word))
     };
     // The stack holds the number of arguments, the arguments and the environment, and then the vector.
     let mut address = stack + 8 * (word_at(stack)? + 2);
@@ -153,9 +152,9 @@ fn edit_auxv(memory: &File, stack: u64, random: [u8; 16]) -> io::Result<Vec<u8>>
         let (mut key, value) = (word_at(address)?, word_at(address + 8)?);
         if key == libc::AT_SYSINFO_EHDR {
             key = libc::AT_IGNORE;
-            memory.write_all_at(&key.to_ne_bytes(), address)?;
+            memory.write(address, &key.to_ne_bytes())?;
         } else if key == libc::AT_RANDOM {
-            memory.write_all_at(&random, value)?;
+            memory.write(value, &random)?;
         }
         auxv.extend([key, value].map(u64::to_ne_bytes).as_flattened());
         if key == libc::AT_NULL {
