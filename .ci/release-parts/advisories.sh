@@ -11,6 +11,9 @@ fi
 install_tool cargo-audit cargo-audit=0.22.1
 # With --no-fetch, the tool looks for yanked crates in the local copy of the index.
 cargo fetch --locked
-cargo audit --color never --no-fetch --db "$database" 2>&1 | tee "$logs/advisories.txt"
+# This advisory concerns only kube's connector for OpenSSL, and the version with the fix needs a newer Rust than ours.
+ignored=(--ignore RUSTSEC-2026-0600)
+! grep -qs '^name = "openssl"$' Cargo.lock || ignored=()
+cargo audit --color never --no-fetch --db "$database" "${ignored[@]}" 2>&1 | tee "$logs/advisories.txt"
 # The tool also succeeds with an empty database.
 grep -qE 'Loaded [1-9][0-9]* security advisories' "$logs/advisories.txt" || { echo "$database contains no advisories" >&2; exit 1; }
