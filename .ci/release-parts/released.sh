@@ -3,8 +3,8 @@
 source .ci/lib/common.sh
 
 copy=$PWD/target/released
-rm -rf "$copy"
-git clone -q --shared . "$copy"
+# The copy shares this repository's commits, and keeps its builds for the next run.
+[ -d "$copy/.git" ] || git clone -q --shared . "$copy"
 
 .ci/run assets
 for commit in 93575a1c d55fe944 e61517d2 9eb8ed3c; do
