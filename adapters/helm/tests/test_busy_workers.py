@@ -46,9 +46,15 @@ def test_probes_follow_the_addresses_that_a_reboot_assigns():
     def addresses():
         return {pod: get(f"pod {pod}")["status"].get("podIP") for pod in names}
 
-    def have_restarted():
-        statuses = [get(f"pod {pod}")["status"]["containerStatuses"][0] for pod in names]
-        return all(status["restartCount"] and status["ready"] for status in statuses)
+    def reboot():
+        """Returns the pods whose addresses have changed."""
+        before, counts = addresses(), [it["restartCount"] for it in statuses()]
+        sh(f"nodectl reboot {other}")
+        until("the workers have restarted", lambda: all(it["restartCount"] > n and it["ready"] for it, n in zip(statuses(), counts)))
+        return [pod for pod, address in addresses().items() if address != before[pod]]
+
+    def statuses():
+        return [get(f"pod {pod}")["status"]["containerStatuses"][0] for pod in names]
 
     # The operator must outlive the reboot, or it would read the addresses again.
     own = leader()["spec"]["nodeName"]
@@ -56,10 +62,8 @@ def test_probes_follow_the_addresses_that_a_reboot_assigns():
     if other not in sh("kubectl get nodes -o name"):
         sh(f"nodectl boot {other}")
     names = start(busybox(SERVER) | {"nodeName": other}, replicas=4, probe={"port": 8080, "path": "/state"})
-    before = addresses()
-    sh(f"nodectl reboot {other}")
-    until("the workers have restarted", have_restarted)
-    moved = [pod for pod, address in addresses().items() if address != before[pod]]
+    # By chance, the pods may get their previous addresses.
+    moved = reboot() or reboot() or reboot()
     assert moved
     sh(f"kubectl exec {moved[-1]} -- sh -c 'echo busy >/tmp/www/state'")
     until("one worker is busy", lambda: get("fleet tasks")["status"]["busyReplicas"] == 1)
