@@ -48,13 +48,17 @@ def test_probes_follow_the_addresses_that_a_reboot_assigns():
 
     def reboot():
         """Returns the pods whose addresses have changed."""
-        before, counts = addresses(), [it["restartCount"] for it in statuses()]
+        before, counts = addresses(), {pod: status(pod)["restartCount"] for pod in names}
         sh(f"nodectl reboot {other}")
-        until("the workers have restarted", lambda: all(it["restartCount"] > n and it["ready"] for it, n in zip(statuses(), counts)))
+        until("the workers have restarted", lambda: all(has_restarted(pod, count) for pod, count in counts.items()))
         return [pod for pod, address in addresses().items() if address != before[pod]]
 
-    def statuses():
-        return [get(f"pod {pod}")["status"]["containerStatuses"][0] for pod in names]
+    def status(pod):
+        return get(f"pod {pod}")["status"]["containerStatuses"][0]
+
+    def has_restarted(pod, count):
+        current = status(pod)
+        return current["restartCount"] > count and current["ready"]
 
     # The operator must outlive the reboot, or it would read the addresses again.
     own = leader()["spec"]["nodeName"]
