@@ -238,9 +238,9 @@ async fn drain_by_sigterm(cluster: &Cluster) -> Probed {
         .await;
     assert_eq!(remaining, names[2..]);
     // A late copy of an old pod would be drained and probed like the original.
+    let status = cluster.sh("kubectl -n signaled get fleet tasks -o jsonpath={.status}");
+    let status: Value = serde_json::from_str(&status).expect("JSON");
     for field in ["sigtermTemplates", "probedTemplates"] {
-        let status = cluster.sh("kubectl -n signaled get fleet tasks -o jsonpath={.status}");
-        let status: Value = serde_json::from_str(&status).expect("JSON");
         let (list, map) = (status[field].as_array(), status[field].as_object());
         let remembered = list.map(Vec::len).or(map.map(serde_json::Map::len));
         assert_eq!(remembered, Some(3), "{status}");
