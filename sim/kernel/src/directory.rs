@@ -1,13 +1,10 @@
-//! A process's own directory: its path, which is the same for all processes, and its files' times.
+//! A process's own directory: its real path, and its virtual one, which is the same for all processes.
 
 use std::{
-    collections::BTreeMap,
-    fs::{self, File},
-    io,
+    fs, io,
     path::{Component, Path, PathBuf},
     process,
     sync::atomic::{AtomicU64, Ordering},
-    time::SystemTime,
 };
 
 /// The path under which each process finds its own directory, which it inherits as this descriptor.
@@ -17,12 +14,10 @@ pub const ROOT: &str = "/proc/self/fd/3";
 /// A real directory. Dropping it deletes it.
 pub struct Directory {
     path: PathBuf,
-    /// The virtual time of each change that the file's modification time does not show yet.
-    changes: BTreeMap<PathBuf, SystemTime>,
 }
 
 impl Directory {
-    pub fn create(parent: &Path, now: SystemTime) -> io::Result<Self> {
+    pub fn create(parent: &Path) -> io::Result<Self> {
         static CREATED: AtomicU64 = AtomicU64::new(0);
         fs::create_dir_all(parent)?;
         let parent = parent.canonicalize()?;
@@ -34,15 +29,13 @@ impl Directory {
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => continue,
                 created => created?,
             }
-            let changes = [(path.clone(), now)].into();
-            return Ok(Self { path, changes });
+            return Ok(Self { path });
         }
     }
 
-    pub fn add_file(&mut self, relative: &Path, text: &str, now: SystemTime) -> io::Result<()> {
+    pub fn add_file(&self, relative: &Path, text: &str) -> io::Result<()> {
         let path = self.path.join(relative);
         fs::create_dir_all(path.parent().unwrap_or(&self.path))?;
-        path.ancestors().for_each(|path| self.touch(path, now));
         fs::write(path, text)
     }
 
@@ -69,21 +62,6 @@ impl Directory {
 
     pub fn contains(&self, real: &Path) -> bool {
         real.starts_with(&self.path)
-    }
-
-    /// Records a change of a file, unless that is outside the directory.
-    pub fn touch(&mut self, real: &Path, now: SystemTime) {
-        if self.contains(real) {
-            self.changes.insert(real.to_owned(), now);
-        }
-    }
-
-    /// Gives each changed file its virtual time, before the process reads or moves it.
-    pub fn set_times(&mut self) {
-        for (path, time) in std::mem::take(&mut self.changes) {
-            // The file may be deleted, or its creation may have failed.
-            drop(File::open(path).and_then(|file| file.set_modified(time)));
-        }
     }
 }
 

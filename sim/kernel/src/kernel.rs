@@ -1,6 +1,6 @@
 //! Starts, signals and ends the processes, and gives them their turns.
 
-use crate::{Command, Millis, Network, process::Process, sys::OneCpu};
+use crate::{Command, Millis, Network, inodes::Inodes, process::Process, sys::OneCpu};
 use fastrand::Rng;
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -32,6 +32,12 @@ pub struct Config {
     pub max_turn: Duration,
     /// The number of calls that a process may make while no time passes.
     pub max_calls: u64,
+}
+
+impl Config {
+    fn start(&self) -> Duration {
+        self.epoch.duration_since(UNIX_EPOCH).unwrap_or_default()
+    }
 }
 
 /// Something that a process has done.
@@ -77,6 +83,7 @@ pub(crate) struct Machine {
     pub now: Millis,
     pub rng: Rng,
     pub network: Network,
+    pub inodes: Inodes,
     pub events: VecDeque<(Ipv4Addr, Event)>,
     /// The number of [`Stream::Opened`] so far.
     pub streams: u32,
@@ -90,14 +97,10 @@ impl Machine {
     pub fn clock(&self, id: i32) -> Duration {
         match id {
             libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI => {
-                (self.time_of_day().duration_since(UNIX_EPOCH)).unwrap_or_default()
+                self.config.start() + Duration::from_millis(self.now)
             }
             _ => UPTIME + Duration::from_millis(self.now),
         }
-    }
-
-    pub fn time_of_day(&self) -> SystemTime {
-        self.config.epoch + Duration::from_millis(self.now)
     }
 }
 
@@ -110,6 +113,7 @@ impl Kernel {
         let machine = Machine {
             now: 0,
             network: Network::new(rng.fork(), config.max_latency),
+            inodes: Inodes::new(config.start()),
             events: VecDeque::new(),
             streams: 0,
             // Some races need frequent switches, and others need one thread to get far ahead.

@@ -2,7 +2,7 @@
 //! repeats from its seed. It serves the crate `evenkeel-testing`, and is not a stable API.
 //!
 //! Each program is a real process under a seccomp filter. The filter lets through the system calls for
-//! memory and open files, and stops a thread at every other call until the [`Kernel`] answers it. The
+//! memory and signal handlers, and stops a thread at every other call until the [`Kernel`] answers it. The
 //! kernel answers one thread at a time, and then waits for that thread's next call, so no two threads
 //! run at once. A call that the kernel does not know ends the process with [`Event::Failed`].
 //!
@@ -15,6 +15,7 @@ mod calls;
 mod command;
 mod descriptors;
 mod directory;
+mod inodes;
 mod kernel;
 mod network;
 mod process;

@@ -9,12 +9,12 @@ use crate::{
     sys::{BACKTRACE, Call, Reply, Silence, Tracee},
 };
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, VecDeque},
     hash::{DefaultHasher, Hash as _, Hasher as _},
     io,
     net::Ipv4Addr,
     num::NonZeroU64,
-    path::PathBuf,
+    path::{Path, PathBuf},
     time::Duration,
 };
 use syscalls::{Errno, Sysno};
@@ -29,6 +29,8 @@ pub struct Process {
     // The process must end before its directory is deleted.
     pub tracee: Tracee,
     pub directory: Directory,
+    /// The encoded entries that remain to be read from each open directory.
+    pub listings: BTreeMap<i32, VecDeque<Vec<u8>>>,
     pub host: Ipv4Addr,
     pub hostname: String,
     /// The text that replaces each of these files of the machine.
@@ -79,15 +81,20 @@ pub enum Wait {
 
 impl Process {
     pub fn spawn(command: &Command, machine: &mut Machine) -> io::Result<Self> {
-        let now = machine.time_of_day();
-        let mut directory = Directory::create(&machine.config.directory, now)?;
+        let directory = Directory::create(&machine.config.directory)?;
         for (path, text) in &command.files {
-            directory.add_file(path, text, now)?;
+            directory.add_file(path, text)?;
+        }
+        let now = machine.clock(libc::CLOCK_REALTIME);
+        let given = command.files.keys().flat_map(|path| path.ancestors());
+        for path in given.chain([Path::new("")]) {
+            (machine.inodes).create(&directory.path().join(path).metadata()?, now);
         }
         let random = machine.rng.u128(..).to_ne_bytes();
         let mut process = Self {
             tracee: Tracee::spawn(command, directory.path(), random)?,
             directory,
+            listings: BTreeMap::new(),
             host: command.host,
             hostname: command.hostname.clone(),
             files: command.system_files(&machine.config.names),

@@ -2,8 +2,12 @@
 
 use crate::kit::{EPOCH, Run, command, program, runtime};
 use std::{
-    env, fs,
+    collections::BTreeSet,
+    env,
+    fs::{self, File},
+    io::Write as _,
     num::NonZero,
+    os::unix::fs::{DirEntryExt as _, FileExt as _, MetadataExt as _, OpenOptionsExt as _},
     path::Path,
     thread::{self, sleep},
     time::{Duration, UNIX_EPOCH},
@@ -37,15 +41,125 @@ fn same_path_names_a_different_file_in_each_process() {
 fn modification_times_are_virtual() {
     program(|_| {
         let modified = |path| fs::metadata(path).unwrap().modified().unwrap();
-        let mut file = fs::File::create("old").unwrap();
+        let mut file = File::create("old").unwrap();
         sleep(MINUTE);
-        std::io::Write::write_all(&mut file, b"x").unwrap();
+        file.write_all(b"x").unwrap();
         sleep(MINUTE);
         fs::rename("old", "new").unwrap();
         assert_eq!(modified("new"), UNIX_EPOCH + EPOCH + MINUTE);
         assert_eq!(modified("."), UNIX_EPOCH + EPOCH + 2 * MINUTE);
     });
     Run::new(0, 1).finish().success(1);
+}
+
+#[test]
+fn other_times_are_virtual_too() {
+    program(|_| {
+        let start = UNIX_EPOCH + EPOCH;
+        let mut options = File::options();
+        options.write(true).custom_flags(libc::O_TMPFILE);
+        // The later files may get the inode of this one.
+        drop(options.open(".").unwrap());
+        sleep(MINUTE);
+        fs::create_dir("directory").unwrap();
+        let files = [options.open(".").unwrap(), File::create("file").unwrap()];
+        sleep(MINUTE);
+        for mut file in files {
+            file.write_all(b"x").unwrap();
+            let metadata = file.metadata().unwrap();
+            assert_eq!(metadata.created().unwrap(), start + MINUTE);
+            assert_eq!(metadata.modified().unwrap(), start + 2 * MINUTE);
+            assert_eq!(metadata.accessed().unwrap(), start + 2 * MINUTE);
+            assert_eq!(metadata.ctime() as u64, (EPOCH + 2 * MINUTE).as_secs());
+            file.set_modified(start - MINUTE).unwrap();
+            assert_eq!(file.metadata().unwrap().modified().unwrap(), start - MINUTE);
+        }
+        let directory = fs::metadata("directory").unwrap();
+        assert_eq!(directory.created().unwrap(), start + MINUTE);
+        let input = fs::metadata(env::current_exe().unwrap()).unwrap();
+        assert_eq!(input.modified().unwrap(), start);
+    });
+    Run::new(0, 1).finish().success(1);
+}
+
+#[test]
+fn metadata_describes_the_real_file() {
+    program(|_| {
+        let mut options = File::options();
+        options.create_new(true).append(true).mode(0o600);
+        options.open("file").unwrap().write_all(b"abc").unwrap();
+        assert!(options.open("file").is_err());
+        fs::hard_link("file", "link").unwrap();
+        let [file, link, other] = ["file", "link", "given"].map(|it| fs::metadata(it).unwrap());
+        assert_eq!((file.len(), file.nlink(), file.mode()), (3, 2, 0o100_600));
+        assert!(file.ino() == link.ino() && file.ino() != other.ino() && other.is_dir());
+        assert!(fs::symlink_metadata("/proc/self/exe").unwrap().is_symlink());
+        assert!(env::temp_dir().join("given/../file").is_file());
+        for missing in ["", "missing", "file/below"] {
+            assert!(fs::metadata(missing).is_err(), "{missing}");
+        }
+    });
+    Run::new(0, 1).finish().success(1);
+}
+
+#[test]
+fn seed_decides_the_order_of_a_directory() {
+    program(|number| {
+        // These take several calls to list, and each process creates them in another order.
+        let names = BTreeSet::from_iter((0..300).map(|it| format!("{it:x>200}")));
+        let mut order = Vec::from_iter(&names);
+        order.rotate_left(number.into());
+        fs::create_dir("many").unwrap();
+        for name in order {
+            File::create(format!("many/{name}")).unwrap();
+        }
+        let listed = Vec::from_iter(fs::read_dir("many").unwrap().map(|entry| {
+            let entry = entry.unwrap();
+            assert!(entry.file_type().unwrap().is_file());
+            assert_eq!(entry.ino(), entry.metadata().unwrap().ino());
+            entry.file_name().into_string().unwrap()
+        }));
+        assert_eq!(listed.len(), names.len());
+        assert_eq!(BTreeSet::from_iter(listed.clone()), names);
+        fs::remove_dir_all("many").unwrap();
+        eprint!("{}", listed.join(" ").replace('x', "") + "\n");
+    });
+    let order = |seed| {
+        let mut run = Run::new(seed, 2);
+        assert_eq!([run.finish().success(1), run.success(2)], [0, 0]);
+        let (first, second) = run.log.split_once('\n').unwrap();
+        assert_eq!(first, second.trim_end());
+        first.to_owned()
+    };
+    assert_eq!(order(0), order(0));
+    assert_ne!(order(0), order(1));
+}
+
+#[test]
+fn input_looks_the_same_to_all_processes() {
+    program(|number| {
+        (0..number).for_each(|it| drop(File::create(it.to_string())));
+        let input = fs::metadata(env!("CARGO_MANIFEST_DIR")).unwrap();
+        eprintln!("{} {}", input.ino(), input.mtime());
+    });
+    let mut run = Run::new(0, 1);
+    run.until(5000).kernel.spawn(&command(2)).unwrap();
+    let lines = Vec::from_iter(run.finish().log.lines());
+    assert_eq!(lines, [lines[0]; 2]);
+}
+
+#[test]
+fn inode_numbers_repeat() {
+    program(|_| {
+        for name in ["a", "b", "a"] {
+            eprintln!("{}", File::create(name).unwrap().metadata().unwrap().ino());
+            fs::remove_file(name).unwrap();
+        }
+    });
+    let mut run = Run::new(0, 1);
+    let log = run.finish().log.clone();
+    assert_eq!(BTreeSet::from_iter(log.lines()).len(), 3, "{log}");
+    assert_eq!(Run::new(0, 1).finish().log, log);
 }
 
 #[test]
@@ -66,9 +180,12 @@ fn reading_takes_time_at_the_given_speed() {
     program(|_| {
         fs::write("file", vec![0; 10_000_000]).unwrap();
         assert_eq!(fs::read("file").unwrap().len(), 10_000_000);
+        let (file, mut buffer) = (File::open("file").unwrap(), vec![0; 5_000_000]);
+        assert_eq!(file.read_at(&mut buffer, 9_000_000).unwrap(), 1_000_000);
+        assert!(!fs::read("/etc/passwd").unwrap().is_empty());
     });
     let (mut run, mut slow) = (Run::new(0, 1), command(2));
-    slow.speed = NonZero::new(1_000_000);
+    slow.speed = NonZero::new(10_000);
     run.kernel.spawn(&slow).unwrap();
-    assert_eq!([run.finish().success(1), run.success(2)], [0, 10_000]);
+    assert_eq!([run.finish().success(1), run.success(2)], [0, 1_100_000]);
 }

@@ -3,6 +3,7 @@
 mod clock;
 mod files;
 mod memory;
+mod metadata;
 mod poll;
 mod sockets;
 mod streams;
@@ -14,7 +15,9 @@ use crate::{
     kernel::Machine,
     process::{PID, Process, Thread, Wait},
 };
-use libc::{AT_FDCWD, O_CREAT, O_TRUNC, O_WRONLY};
+use libc::{AT_FDCWD, AT_SYMLINK_NOFOLLOW, O_CREAT, O_TRUNC, O_WRONLY};
+use metadata::Layout;
+use std::io;
 use syscalls::{Errno, Sysno};
 
 /// Makes Linux repeat a call after a signal's handler, unless the handler asks for `EINTR`.
@@ -36,6 +39,12 @@ pub enum Stop {
 impl From<Errno> for Stop {
     fn from(error: Errno) -> Self {
         Self::Error(error)
+    }
+}
+
+impl From<io::Error> for Stop {
+    fn from(error: io::Error) -> Self {
+        Self::Error(Errno::from_io_error(error).unwrap_or(Errno::EIO))
     }
 }
 
@@ -106,27 +115,36 @@ impl Context<'_> {
             Sysno::getcpu => self.getcpu([a, b]),
             Sysno::getrusage => self.zero(b, size_of::<libc::rusage>()),
 
-            Sysno::open => self.open(CWD, a, b as i32),
-            Sysno::creat => self.open(CWD, a, O_CREAT | O_WRONLY | O_TRUNC),
-            Sysno::openat => self.open(a, b, c as i32),
-            Sysno::mkdir => self.mkdir(CWD, a),
-            Sysno::mkdirat => self.mkdir(a, b),
-            Sysno::unlink | Sysno::rmdir | Sysno::chmod | Sysno::truncate => {
-                self.change(&[(CWD, a)])
+            Sysno::open => self.open(CWD, a, b as i32, c as u32),
+            Sysno::creat => self.open(CWD, a, O_CREAT | O_WRONLY | O_TRUNC, b as u32),
+            Sysno::openat => self.open(a, b, c as i32, d as u32),
+            Sysno::mkdir => self.mkdir(CWD, a, b as u32),
+            Sysno::mkdirat => self.mkdir(a, b, c as u32),
+            Sysno::chmod => self.chmod(CWD, a),
+            Sysno::fchmodat => self.chmod(a, b),
+            Sysno::truncate => self.truncate(a),
+            Sysno::unlink | Sysno::rmdir => self.change_entries(&[(CWD, a)]),
+            Sysno::unlinkat => self.change_entries(&[(a, b)]),
+            Sysno::rename | Sysno::link => self.change_entries(&[(CWD, a), (CWD, b)]),
+            Sysno::renameat | Sysno::renameat2 | Sysno::linkat => {
+                self.change_entries(&[(a, b), (c, d)])
             }
-            Sysno::unlinkat | Sysno::fchmodat => self.change(&[(a, b)]),
-            Sysno::rename | Sysno::link => self.change(&[(CWD, a), (CWD, b)]),
-            Sysno::renameat | Sysno::renameat2 | Sysno::linkat => self.change(&[(a, b), (c, d)]),
             Sysno::pwrite64 | Sysno::pwritev | Sysno::ftruncate | Sysno::fallocate => {
                 self.write_file(fd)
             }
-            Sysno::pread64 => self.read_file(fd, c),
-            Sysno::stat | Sysno::lstat | Sysno::fstat | Sysno::newfstatat | Sysno::statx => {
-                self.stat()
-            }
+            Sysno::pread64 => self.read_file(fd, c, Some(d)),
             Sysno::readlink => self.readlink(CWD, a),
             Sysno::readlinkat => self.readlink(a, b),
             Sysno::getcwd => self.getcwd(a, b),
+
+            Sysno::stat => self.stat((CWD, a), 0, b, Layout::Stat),
+            Sysno::lstat => self.stat((CWD, a), AT_SYMLINK_NOFOLLOW, b, Layout::Stat),
+            Sysno::newfstatat => self.stat((a, b), d as i32, c, Layout::Stat),
+            Sysno::statx => self.stat((a, b), c as i32, e, Layout::Statx),
+            Sysno::fstat => self.fstat(a, b),
+            Sysno::utimensat => self.utimensat(a, b, c),
+            Sysno::getdents64 => self.getdents(fd, b, c as u32),
+            Sysno::lseek => self.lseek(fd, b, c as i32),
 
             Sysno::read => self.read(fd, &[(b, c)], 0),
             Sysno::readv => self.read(fd, &self.buffers(b, c)?, 0),

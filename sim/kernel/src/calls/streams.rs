@@ -63,7 +63,7 @@ impl Context<'_> {
     pub(super) fn read(&mut self, descriptor: i32, buffers: &[Buffer], flags: i32) -> Result {
         let limit = total(buffers);
         let Some(file) = self.process.descriptors.get(descriptor) else {
-            return self.read_file(descriptor, limit as u64);
+            return self.read_file(descriptor, limit as u64, None);
         };
         if flags & (libc::MSG_WAITALL | libc::MSG_OOB) != 0 {
             return Err(unsimulated("`recv` with MSG_WAITALL or MSG_OOB"));
@@ -129,6 +129,7 @@ impl Context<'_> {
     }
 
     pub(super) fn close(&mut self, descriptor: i32) -> Result {
+        self.process.listings.remove(&descriptor);
         let descriptors = &mut self.process.descriptors;
         match descriptors.close(descriptor, &mut self.machine.network) {
             true => Ok(0),

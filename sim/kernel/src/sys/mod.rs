@@ -137,9 +137,8 @@ impl Tracee {
         _ = unsafe { self.request(libc::SECCOMP_IOCTL_NOTIF_SEND, &raw mut response) };
     }
 
-    /// Opens a file with this content in the process that has stopped at `call`.
-    pub fn add_file(&self, call: &Call, content: &[u8]) -> Result<u64, Errno> {
-        let file = file_with(content).map_err(|_| Errno::EMFILE)?;
+    /// Gives an open file to the process that has stopped at `call`, and returns its descriptor there.
+    pub fn add_file(&self, call: &Call, file: &File) -> Result<u64, Errno> {
         let mut request = libc::seccomp_notif_addfd {
             id: call.id,
             flags: 0,
@@ -237,7 +236,7 @@ fn wait(pid: i32) -> i32 {
 }
 
 /// Returns a file that exists only in memory.
-fn file_with(content: &[u8]) -> io::Result<File> {
+pub fn file_with(content: &[u8]) -> io::Result<File> {
     // SAFETY: The name is a C string.
     let descriptor = unsafe { syscall!(Sysno::memfd_create, c"file".as_ptr(), libc::MFD_CLOEXEC) }?;
     // SAFETY: The descriptor is new, so nothing else owns it.
