@@ -33,6 +33,17 @@ impl Directory {
         }
     }
 
+    /// Deletes the directories that interrupted runs have left in `parent`.
+    pub fn remove_abandoned(parent: &Path) {
+        for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
+            let name = entry.file_name();
+            let owner = name.to_str().and_then(|it| it.split_once('-'));
+            if owner.is_some_and(|(pid, _)| !Path::new("/proc").join(pid).exists()) {
+                drop(fs::remove_dir_all(entry.path()));
+            }
+        }
+    }
+
     pub fn add_file(&self, relative: &Path, text: &str) -> io::Result<()> {
         let path = self.path.join(relative);
         fs::create_dir_all(path.parent().unwrap_or(&self.path))?;

@@ -1,6 +1,8 @@
 //! Starts, signals and ends the processes, and gives them their turns.
 
-use crate::{Command, Millis, Network, inodes::Inodes, process::Process, sys::OneCpu};
+use crate::{
+    Command, Millis, Network, directory::Directory, inodes::Inodes, process::Process, sys::OneCpu,
+};
 use fastrand::Rng;
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -22,7 +24,7 @@ pub struct Config {
     pub max_latency: Millis,
     /// The time of day at the start of the run.
     pub epoch: SystemTime,
-    /// The real directory in which each process gets a directory of its own.
+    /// The real directory in which each process gets a directory of its own. It holds nothing else.
     pub directory: PathBuf,
     /// The names that all hosts can resolve.
     pub names: Vec<(String, Ipv4Addr)>,
@@ -50,7 +52,7 @@ pub enum Event {
         /// The exit code, or 128 plus the number of a fatal signal.
         code: i32,
     },
-    /// It has done something that cannot be simulated, and was killed.
+    /// It has panicked, crashed, or done something that cannot be simulated, and has ended.
     Failed {
         /// The cause, as the rest of a sentence that begins with the process's name.
         reason: String,
@@ -109,6 +111,7 @@ impl Kernel {
     /// kernel is dropped.
     #[must_use]
     pub fn new(config: Config) -> Self {
+        Directory::remove_abandoned(&config.directory);
         let mut rng = Rng::with_seed(config.seed);
         let machine = Machine {
             now: 0,

@@ -38,6 +38,19 @@ fn same_path_names_a_different_file_in_each_process() {
 }
 
 #[test]
+fn directories_of_an_interrupted_run_are_deleted() {
+    let parent = Path::new(env!("CARGO_TARGET_TMPDIR")).join("kernel");
+    let directory = |pid| parent.join(format!("{pid}-{}", u64::MAX));
+    let [abandoned, used] = [u32::MAX, std::process::id()].map(directory);
+    // Another test may delete this one at once.
+    drop(fs::create_dir_all(abandoned.join("spill")));
+    fs::create_dir_all(&used).unwrap();
+    Run::new(0, 0);
+    assert!(!abandoned.exists());
+    fs::remove_dir(used).unwrap();
+}
+
+#[test]
 fn modification_times_are_virtual() {
     program(|_| {
         let modified = |path| fs::metadata(path).unwrap().modified().unwrap();
