@@ -10,7 +10,7 @@ pub struct Command {
     pub program: PathBuf,
     /// The arguments, starting with the program's name.
     pub args: Vec<String>,
-    /// The environment. `HOME`, `TMPDIR`, `HOSTNAME` and Rust's backtrace variables have defaults.
+    /// The environment. `HOME`, `TMPDIR`, `HOSTNAME`, `NO_COLOR` and Rust's backtrace variables have defaults.
     pub env: BTreeMap<String, String>,
     /// The host's address, which identifies the process. A host runs one process at a time.
     pub host: Ipv4Addr,
@@ -29,6 +29,8 @@ impl Command {
             ("HOME", ROOT),
             ("TMPDIR", ROOT),
             ("HOSTNAME", &self.hostname),
+            // Reports show what a process prints, with control characters escaped.
+            ("NO_COLOR", "1"),
             // A panic prints its backtrace, but an error does not spend time on one.
             ("RUST_BACKTRACE", "1"),
             ("RUST_LIB_BACKTRACE", "0"),

@@ -1,6 +1,7 @@
 //! The report of a failed check.
 
 use crate::{
+    Simulation,
     replay::{Token, test_file_name},
     search::Found,
     trace::seconds,
@@ -17,9 +18,10 @@ use std::{
 /// The number of events before the failure that a report shows.
 const LAST_EVENTS: usize = 6;
 
-const REMEDIES: &str = "\
-A function probably uses threads, `spawn_blocking` or real I/O. Replace them in the test.
-A program probably reads a file that changes, or the CPU's own counters or random numbers.";
+const REMEDIES: &str =
+    "A function probably uses threads, `spawn_blocking` or real I/O. Replace them in the test.";
+const PROGRAM_REMEDIES: &str =
+    "A program probably reads a file that changes, or the CPU's own counters or random numbers.";
 
 /// Ends the part of a problem's message that must repeat. A spinning thread stops at any instruction.
 pub(crate) const BACKTRACE_HEADING: &str = "\nThe thread's backtrace:\n";
@@ -62,6 +64,7 @@ struct Report {
     difference: Option<[String; 2]>,
     /// Why the runs had no seeded processes, if they had none.
     why_unseeded: Option<String>,
+    has_programs: bool,
     flight_records: Result<Vec<PathBuf>, String>,
     /// Whether the problem concerns all seeds together, so that there is no run to show.
     is_of_all_seeds: bool,
@@ -100,7 +103,7 @@ impl Failure {
         self.0.flight_records.as_deref().unwrap_or_default()
     }
 
-    pub(crate) fn new(found: Found, drawn: usize, why_unseeded: Option<String>) -> Self {
+    pub(crate) fn new(simulation: &Simulation, found: Found, why_unseeded: Option<String>) -> Self {
         let (token, record) = (found.token, found.record);
         let events = record.events.into_iter().filter(|line| !line.is_input);
         let end = record.problem.as_ref().and_then(|problem| problem.at);
@@ -110,24 +113,31 @@ impl Failure {
         Self(Box::new(Report {
             command: token.command(),
             flight_records: flight_records.map_err(|error| error.to_string()),
+            drawn: simulation.token(token.seed, token.period).faults.len(),
             token,
-            drawn,
             faults: record.faults.into_iter().map(|(_, line)| line).collect(),
             worker_errors: record.worker_errors,
             last_events: events.split_off(events.len().saturating_sub(LAST_EVENTS)),
             problem: record.problem,
             difference: found.difference,
             why_unseeded,
+            has_programs: simulation.programs.is_some(),
             is_of_all_seeds: false,
         }))
     }
 
-    pub(crate) fn unreached(situation: &str, seeds: u64) -> Self {
+    pub(crate) fn unreached(simulation: &Simulation, situation: &str, seeds: u64) -> Self {
+        let advice = match simulation.programs {
+            None => "your code calls `reached` with this text",
+            Some(_) => {
+                "a program prints this text. Faults rarely hit a task without `Simulation::processing_speed`"
+            }
+        };
         let message = format!(
             "none of {seeds} seeds reached {situation:?}\nRun more seeds or other faults, and check \
-             that your code calls `reached` with this text."
+             that {advice}."
         );
-        let mut failure = Self::new(Found::default(), 0, None);
+        let mut failure = Self::new(simulation, Found::default(), None);
         let (at, key) = (None, situation.to_owned());
         failure.0.problem = Some(Problem { at, key, message });
         failure.0.is_of_all_seeds = true;
@@ -198,6 +208,7 @@ impl fmt::Display for Failure {
                 writeln!(f, "\nThe runs have no seeded processes, because {reason}")?;
                 writeln!(f, "Without them, {UNSEEDED_REMEDIES}")?;
             }
+            None if report.has_programs => writeln!(f, "\n{PROGRAM_REMEDIES}")?,
             None => writeln!(f, "\n{REMEDIES}")?,
         }
         writeln!(

@@ -45,7 +45,7 @@ pub(crate) fn search(
     let summary = result.map_err(|found| explain(simulation, &mut runners, *found))?;
     let mut expected = simulation.sometimes.iter().filter(|_| !is_replay);
     match expected.find(|situation| summary.reached(situation) == 0) {
-        Some(situation) => Err(Failure::unreached(situation, summary.seeds())),
+        Some(situation) => Err(Failure::unreached(simulation, situation, summary.seeds())),
         None => Ok(summary),
     }
 }
@@ -57,8 +57,7 @@ fn explain(simulation: &Simulation, runners: &mut Runners<'_>, mut found: Found)
             found.record.flights = recorded.flights;
         }
     }
-    let drawn = simulation.token(found.token.seed, found.token.period);
-    Failure::new(found, drawn.faults.len(), runners.why_unseeded())
+    Failure::new(simulation, found, runners.why_unseeded())
 }
 
 fn run(runner: &mut Runner<'_>, token: &Token, detail: Detail) -> Record {
