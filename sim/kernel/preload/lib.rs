@@ -1,19 +1,21 @@
-//! Reads the virtual clocks without a system call, and prints a thread's backtrace for the kernel.
+//! Reads the virtual clocks without a system call, and reports panics and backtraces to the kernel.
 //!
 //! No program links this library. The kernel names it in `LD_PRELOAD` for the processes that it starts.
-//! A program that ignores it, such as a static one, is only slower and has no backtraces.
+//! A program that ignores it, such as a static one, is slower, has no backtraces, and reveals a
+//! panic only through its output.
 
 #![cfg(supported)]
 #![allow(
     unsafe_code,
-    reason = "it defines a function of libc, and handles a signal"
+    reason = "it defines functions of libc and of the unwinder, and handles a signal"
 )]
 
 mod interface;
 
 use std::{
+    arch::naked_asm,
     backtrace::Backtrace,
-    ffi::{c_int, c_long},
+    ffi::{c_char, c_int, c_long, c_void},
     io::{self, Write as _},
     sync::atomic::{AtomicU32, AtomicU64, Ordering::Relaxed},
 };
@@ -21,6 +23,9 @@ use std::{
 const SYS_CLOCK_GETTIME: c_long = 228;
 const CLOCK_MONOTONIC: c_int = 1;
 const CLOCK_BOOTTIME: c_int = 7;
+const RTLD_NEXT: isize = -1;
+/// The first field of the exception with which a panic unwinds.
+const RUST_EXCEPTION: &[u8; 8] = b"MOZ\0RUST";
 /// One in this many reads of a clock is a system call, so that a loop on the clock gives up its turn.
 const CALL_INTERVAL: u32 = 256;
 
@@ -28,6 +33,7 @@ const CALL_INTERVAL: u32 = 256;
 static CLOCKS: [[AtomicU64; 2]; 2] = [const { [const { AtomicU64::new(0) }; 2] }; 2];
 
 unsafe extern "C" {
+    fn dlsym(handle: isize, name: *const c_char) -> *const c_void;
     fn signal(number: c_int, handler: extern "C" fn(c_int)) -> usize;
     fn syscall(number: c_long, ...) -> c_long;
     safe fn _exit(code: c_int) -> !;
@@ -69,6 +75,34 @@ unsafe extern "C" fn clock_gettime(id: c_int, output: *mut [u64; 2]) -> c_int {
         // SAFETY: The call has the contract of this function.
         None => unsafe { syscall(SYS_CLOCK_GETTIME, id, output) as c_int },
     }
+}
+
+/// Every panic that unwinds calls this function, whatever its hook has printed. The jump leaves no frame
+/// of this library for another language's exception to unwind through.
+#[unsafe(naked)]
+#[unsafe(no_mangle)]
+unsafe extern "C" fn _Unwind_RaiseException() {
+    naked_asm!(
+        ".cfi_startproc",
+        "push rdi",
+        ".cfi_adjust_cfa_offset 8",
+        "call {}",
+        "pop rdi",
+        ".cfi_adjust_cfa_offset -8",
+        "jmp rax",
+        ".cfi_endproc",
+        sym report_panic,
+    )
+}
+
+/// Reports an exception if it is a panic, and otherwise returns the function that raises it.
+extern "C" fn report_panic(class: &[u8; 8]) -> *const c_void {
+    if class == RUST_EXCEPTION {
+        // SAFETY: The kernel writes no result for this clock.
+        unsafe { syscall(SYS_CLOCK_GETTIME, interface::PANIC, 0_usize) };
+    }
+    // SAFETY: The name is a C string.
+    unsafe { dlsym(RTLD_NEXT, c"_Unwind_RaiseException".as_ptr()) }
 }
 
 extern "C" fn print_backtrace(_: c_int) {

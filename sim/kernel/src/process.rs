@@ -135,7 +135,7 @@ impl Process {
             }
             self.calls.1 += 1;
             let stepped = match self.calls.1 > config.max_calls {
-                true => Err(End::Unsimulated(format!(
+                true => Err(End::Fail(format!(
                     "spins: it has made {} system calls without waiting",
                     config.max_calls
                 ))),
@@ -186,8 +186,8 @@ impl Process {
                 Err(Stop::Error(error)) => Reply::Return(Err(error)),
                 Err(Stop::Continue) => Reply::Continue,
                 Err(Stop::Wait) => return Ok(()),
-                Err(Stop::Exit(code)) => return Err(End::Silence(Silence::Exited(code))),
-                Err(Stop::Unsimulated(reason)) => return Err(End::Unsimulated(reason)),
+                Err(Stop::Exit(code)) => return Err(End::Exit(code)),
+                Err(Stop::Fail(reason)) => return Err(End::Fail(reason)),
             },
         };
         let thread = &mut self.threads[index];
@@ -288,7 +288,8 @@ impl Process {
     fn explain(&mut self, thread: u32, end: End, machine: &mut Machine) -> Event {
         let limit = machine.config.max_turn;
         let (reason, is_stopped) = match end {
-            End::Silence(Silence::Exited(code)) => return Event::Exited { code },
+            End::Exit(code) => return Event::Exited { code },
+            End::Silence(Silence::Exited(code)) => return on_fatal_signal(code),
             End::Silence(Silence::Spins) => {
                 let reason = format!("spins: it has computed for {limit:?} without a system call");
                 (reason, false)
@@ -297,7 +298,7 @@ impl Process {
                 let reason = format!("has waited for {limit:?} in a call that is not simulated");
                 (reason, false)
             }
-            End::Unsimulated(reason) => (reason, true),
+            End::Fail(reason) => (reason, true),
         };
         let index = self.threads.iter().position(|it| it.id == thread);
         let backtrace = index.map(|index| self.backtrace(index, is_stopped, machine));
@@ -330,8 +331,25 @@ impl Process {
     }
 }
 
+/// Tells a crash from a signal with which a process has chosen to end, such as SIGTERM.
+fn on_fatal_signal(code: i32) -> Event {
+    let name = match code - 128 {
+        libc::SIGABRT => "SIGABRT",
+        libc::SIGBUS => "SIGBUS",
+        libc::SIGFPE => "SIGFPE",
+        libc::SIGILL => "SIGILL",
+        libc::SIGSEGV => "SIGSEGV",
+        _ => return Event::Exited { code },
+    };
+    Event::Failed {
+        reason: format!("has crashed with {name}"),
+        backtrace: String::new(),
+    }
+}
+
 /// The reason why a process cannot continue.
 enum End {
+    Exit(i32),
     Silence(Silence),
-    Unsimulated(String),
+    Fail(String),
 }

@@ -86,6 +86,15 @@ fn wait_in_a_real_call_ends() {
 }
 
 #[test]
+fn panic_is_seen_whatever_its_hook_does() {
+    program(|_| {
+        std::panic::set_hook(Box::new(|_| {}));
+        drop(std::thread::spawn(|| panic!()).join());
+    });
+    assert_fails("has panicked", "panic_is_seen_whatever_its_hook_does");
+}
+
+#[test]
 fn missing_program_is_an_error() {
     let mut missing = command(1);
     missing.program = "/missing".into();

@@ -1,6 +1,7 @@
 //! Threads, clocks, random numbers and signals.
 
 use crate::kit::{EPOCH, Run, host, program, runtime};
+use evenkeel_kernel::Event;
 use std::{
     collections::{BTreeSet, HashSet},
     process,
@@ -106,7 +107,7 @@ fn interrupted_sleep_keeps_its_end() {
 }
 
 #[test]
-fn fatal_signals_become_exit_codes() {
+fn crash_differs_from_an_exit() {
     fn recurse(depth: u64) -> u64 {
         if depth == u64::MAX {
             0
@@ -116,10 +117,15 @@ fn fatal_signals_become_exit_codes() {
     }
     program(|number| match number {
         1 => process::abort(),
+        2 => process::exit(134),
         _ => drop(recurse(0)),
     });
-    let mut run = Run::new(0, 2);
-    assert_eq!([run.finish().exit(1), run.exit(2)], [(134, 0); 2]);
+    let mut run = Run::new(0, 3);
+    assert_eq!(run.finish().exit(2), (134, 0));
+    for number in [1, 3] {
+        let (_, end) = &run.ends[&host(number)];
+        assert!(matches!(end, Event::Failed { reason, .. } if reason.ends_with("SIGABRT")));
+    }
     assert!(run.log.contains("overflowed its stack"), "{}", run.log);
 }
 

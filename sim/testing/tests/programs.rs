@@ -162,6 +162,31 @@ fn panic_of_a_thread_shrinks_to_its_fault() {
 }
 
 #[test]
+fn panic_with_a_custom_hook_fails() {
+    let worker = async || {
+        std::panic::set_hook(Box::new(|_| eprintln!("fatal error")));
+        drop(tokio::spawn(async { panic!() }).await);
+    };
+    let simulation = simulation(async || run_fleet(IMAGE).await, worker);
+    let report = failure(simulation, "worker 1-1 has panicked").to_string();
+    assert!(report.contains("prints: fatal error"), "{report}");
+}
+
+#[test]
+fn crash_of_a_worker_fails() {
+    let simulation = simulation(async || run_fleet(IMAGE).await, async || process::abort());
+    let failure = failure(simulation, "crashed");
+    assert_eq!(failure.message(), "worker 1-1 has crashed with SIGABRT");
+}
+
+#[test]
+fn advice_for_an_unreached_situation_applies_to_programs() {
+    let simulation = Simulation::new().driver_program("/bin/printenv", ["NO_COLOR"]);
+    let simulation = simulation.expect_output("1\n").sometimes("repeating");
+    failure(simulation, "`Simulation::processing_speed`");
+}
+
+#[test]
 fn omitted_registration_fails() {
     let driver = async || {
         let mut fleet = start_fleet(IMAGE).await;
@@ -198,7 +223,8 @@ fn call_that_is_not_simulated_has_a_backtrace() {
 #[test]
 fn unknown_image_is_named() {
     let simulation = simulation(async || run_fleet("other:1").await, sigterm);
-    failure(simulation, "has the image \"other:1\"");
+    let failure = failure(simulation, "has the image \"other:1\"");
+    assert!(failure.message().contains(IMAGE), "{failure}");
 }
 
 #[test]

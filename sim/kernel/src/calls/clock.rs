@@ -1,7 +1,11 @@
 //! Reads the virtual clocks, and sleeps.
 
 use super::{Context, Result, Stop};
-use crate::{Millis, process::Wait, sys::SUBSCRIPTION};
+use crate::{
+    Millis,
+    process::Wait,
+    sys::{PANIC, SUBSCRIPTION},
+};
 use std::time::Duration;
 use syscalls::Errno;
 
@@ -12,12 +16,15 @@ const LONG_NAP: Millis = 50;
 
 impl Context<'_> {
     pub(super) fn clock_gettime(&mut self, id: i32, output: u64) -> Result {
-        if id != SUBSCRIPTION {
-            return self.write_time(output, self.machine.clock(id));
+        match id {
+            SUBSCRIPTION => {
+                self.process.clocks = Some(output);
+                self.process.update_clocks(self.machine);
+                Ok(0)
+            }
+            PANIC => Err(Stop::Fail("has panicked".to_owned())),
+            _ => self.write_time(output, self.machine.clock(id)),
         }
-        self.process.clocks = Some(output);
-        self.process.update_clocks(self.machine);
-        Ok(0)
     }
 
     pub(super) fn gettimeofday(&self, output: u64) -> Result {

@@ -137,7 +137,7 @@ impl Context<'_> {
     pub(super) fn require_own(&self, path: &Path) -> Result<()> {
         match self.process.directory.contains(path) {
             true => Ok(()),
-            false => Err(Stop::Unsimulated(format!(
+            false => Err(Stop::Fail(format!(
                 "changes {}, but may write only to its working directory, which is also $TMPDIR",
                 path.display()
             ))),

@@ -33,7 +33,7 @@ pub enum Stop {
     Wait,
     Exit(i32),
     /// The run fails for this reason.
-    Unsimulated(String),
+    Fail(String),
 }
 
 impl From<Errno> for Stop {
@@ -79,7 +79,7 @@ pub fn execute(process: &mut Process, index: usize, machine: &mut Machine) -> Re
 }
 
 fn unsimulated(call: &str) -> Stop {
-    Stop::Unsimulated(format!(
+    Stop::Fail(format!(
         "makes the system call {call}, which is not simulated"
     ))
 }

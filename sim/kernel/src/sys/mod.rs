@@ -10,7 +10,7 @@ mod memory;
 mod spawn;
 
 pub use affinity::OneCpu;
-pub use interface::{BACKTRACE, SUBSCRIPTION};
+pub use interface::{BACKTRACE, PANIC, SUBSCRIPTION};
 
 use memory::Memory;
 use std::{

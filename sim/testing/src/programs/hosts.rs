@@ -125,9 +125,10 @@ pub(crate) async fn run_worker(pod: Pod) -> Exit {
     let (shared, container) = (current(), pod.container());
     let Some(program) = shared.programs.images.get(&container.image) else {
         let message = format!(
-            "pod {} has the image {:?}\nName its program with `Simulation::image`.",
+            "pod {} has the image {:?}\nName its program with `Simulation::image`. The known images are {:?}.",
             pod.name(),
-            container.image
+            container.image,
+            shared.programs.images.keys()
         );
         connection().state().fail("image", message);
         return pending().await;
@@ -221,7 +222,12 @@ impl Shared {
                 process.exit = Some(Exit { code, error });
             }
             Event::Failed { reason, backtrace } => {
-                let message = format!("{} {reason}{BACKTRACE_HEADING}{backtrace}", output.name());
+                // The message of a panic says more than the kernel knows.
+                output.finish(state, &self.situations);
+                let mut message = format!("{} {reason}", output.name());
+                if !backtrace.is_empty() {
+                    message.extend([BACKTRACE_HEADING, &backtrace]);
+                }
                 state.fail(reason, message);
             }
         }
