@@ -121,15 +121,15 @@ impl Failure {
             problem: record.problem,
             difference: found.difference,
             why_unseeded,
-            has_programs: simulation.programs.is_some(),
+            has_programs: simulation.has_programs(),
             is_of_all_seeds: false,
         }))
     }
 
     pub(crate) fn unreached(simulation: &Simulation, situation: &str, seeds: u64) -> Self {
-        let advice = match simulation.programs {
-            None => "your code calls `reached` with this text",
-            Some(_) => {
+        let advice = match simulation.has_programs() {
+            false => "your code calls `reached` with this text",
+            true => {
                 "a program prints this text. Faults rarely hit a task without `Simulation::processing_speed`"
             }
         };

@@ -398,11 +398,15 @@ impl Simulation {
     }
 
     pub(crate) fn has_network(&self) -> bool {
+        self.has_programs() || self.has_turmoil()
+    }
+
+    pub(crate) fn has_programs(&self) -> bool {
         #[cfg(programs)]
         if self.programs.is_some() {
             return true;
         }
-        self.has_turmoil()
+        false
     }
 
     fn has_turmoil(&self) -> bool {
