@@ -99,10 +99,15 @@ impl Machine {
     pub fn clock(&self, id: i32) -> Duration {
         match id {
             libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI => {
-                self.config.start() + Duration::from_millis(self.now)
+                self.time_of_day()
             }
             _ => UPTIME + Duration::from_millis(self.now),
         }
+    }
+
+    /// Returns the time since the Unix epoch.
+    pub fn time_of_day(&self) -> Duration {
+        self.config.start() + Duration::from_millis(self.now)
     }
 }
 

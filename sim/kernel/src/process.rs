@@ -85,7 +85,7 @@ impl Process {
         for (path, text) in &command.files {
             directory.add_file(path, text)?;
         }
-        let now = machine.clock(libc::CLOCK_REALTIME);
+        let now = machine.time_of_day();
         let given = command.files.keys().flat_map(|path| path.ancestors());
         for path in given.chain([Path::new("")]) {
             (machine.inodes).create(&directory.path().join(path).metadata()?, now);
@@ -148,7 +148,7 @@ impl Process {
 
     pub fn update_clocks(&self, machine: &Machine) {
         let times = [libc::CLOCK_REALTIME, libc::CLOCK_MONOTONIC].map(|id| machine.clock(id));
-        let words = times.map(|it| [it.as_secs(), it.subsec_nanos().into()].map(u64::to_ne_bytes));
+        let words = times.map(|it| calls::timespec(it).map(u64::to_ne_bytes));
         if let Some(address) = self.clocks {
             // If the process has ended, its next step says so.
             _ = (self.tracee.memory).write(address, words.as_flattened().as_flattened());
@@ -331,7 +331,7 @@ impl Process {
     }
 }
 
-/// Tells a crash from a signal with which a process has chosen to end, such as SIGTERM.
+/// Distinguishes a crash from a signal with which a process has chosen to end, such as SIGTERM.
 fn on_fatal_signal(code: i32) -> Event {
     let name = match code - 128 {
         libc::SIGABRT => "SIGABRT",

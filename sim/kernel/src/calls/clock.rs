@@ -28,17 +28,17 @@ impl Context<'_> {
     }
 
     pub(super) fn gettimeofday(&self, output: u64) -> Result {
-        let time = self.machine.clock(libc::CLOCK_REALTIME);
+        let time = self.machine.time_of_day();
         self.store_words(output, [time.as_secs(), time.subsec_micros().into()])
     }
 
     pub(super) fn time(&self, output: u64) -> Result {
-        let seconds = self.machine.clock(libc::CLOCK_REALTIME).as_secs();
+        let seconds = self.machine.time_of_day().as_secs();
         self.store_words(output, [seconds]).map(|_| seconds)
     }
 
     pub(super) fn write_time(&self, output: u64, time: Duration) -> Result {
-        self.store_words(output, [time.as_secs(), time.subsec_nanos().into()])
+        self.store_words(output, timespec(time))
     }
 
     /// Reads an optional `timespec` that holds a duration.
@@ -75,6 +75,11 @@ impl Context<'_> {
         }
         result
     }
+}
+
+/// Returns the two words of a `timespec`.
+pub fn timespec(time: Duration) -> [u64; 2] {
+    [time.as_secs(), time.subsec_nanos().into()]
 }
 
 pub(super) fn rounded_up(duration: Duration) -> Millis {

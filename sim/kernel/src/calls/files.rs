@@ -86,7 +86,7 @@ impl Context<'_> {
         let mut options = File::options();
         options.read(access != O_WRONLY).write(access != O_RDONLY);
         let file = options.custom_flags(flags).mode(mode).open(path)?;
-        let now = self.machine.clock(libc::CLOCK_REALTIME);
+        let now = self.machine.time_of_day();
         self.machine.inodes.create(&file.metadata()?, now);
         if !is_anonymous {
             self.touch_parent(path);
@@ -106,7 +106,7 @@ impl Context<'_> {
         }
         self.require_own(&path)?;
         DirBuilder::new().mode(mode).create(&path)?;
-        let now = self.machine.clock(libc::CLOCK_REALTIME);
+        let now = self.machine.time_of_day();
         self.machine.inodes.create(&path.metadata()?, now);
         self.touch_parent(&path);
         Ok(0)
@@ -147,7 +147,7 @@ impl Context<'_> {
     /// Sets the modification time of a file, if it exists.
     fn touch(&mut self, path: &Path) {
         if let Ok(real) = path.metadata() {
-            self.machine.inodes.get(&real).modified = self.machine.clock(libc::CLOCK_REALTIME);
+            self.machine.inodes.get(&real).modified = self.machine.time_of_day();
         }
     }
 

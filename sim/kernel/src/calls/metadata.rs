@@ -1,6 +1,6 @@
 //! Describes files and lists directories, with results that depend only on the seed.
 
-use super::{Context, Result, Stop, unsimulated};
+use super::{Context, Result, Stop, timespec, unsimulated};
 use std::{
     collections::VecDeque,
     fs::{self, Metadata},
@@ -28,15 +28,11 @@ pub enum Layout {
 }
 
 impl Context<'_> {
-    /// Returns a path that leads the kernel to the process's file. An empty one names `directory`.
+    /// Returns a path that leads the kernel to the process's file.
     fn locate(&self, directory: u64, path: &Path) -> PathBuf {
-        let (base, rest) = match path.strip_prefix("/proc/self") {
-            Ok(rest) => (self.process.tracee.path(""), rest),
-            Err(_) => (self.link_of(directory), path),
-        };
-        match rest.as_os_str().is_empty() {
-            true => base,
-            false => base.join(rest),
+        match path.strip_prefix("/proc/self") {
+            Ok(rest) => self.process.tracee.path("").join(rest),
+            Err(_) => self.link_of(directory).join(path),
         }
     }
 
@@ -81,8 +77,7 @@ impl Context<'_> {
         };
         let sectors = size.next_multiple_of(BLOCK_BYTES) / SECTOR_BYTES;
         let [mode, user, group] = [real.mode(), real.uid(), real.gid()].map(u64::from);
-        let [created, modified] =
-            [inode.created, inode.modified].map(|it| [it.as_secs(), it.subsec_nanos().into()]);
+        let [created, modified] = [inode.created, inode.modified].map(timespec);
         // Two fields of 32 bits share a word. The times of access and change are that of modification.
         let pair = |low: u64, high: u64| low | high << 32;
         let fields: &[&[u64]] = match layout {
@@ -126,7 +121,7 @@ impl Context<'_> {
         };
         self.machine.inodes.get(&real).modified = match nanos as i64 {
             libc::UTIME_OMIT => return Ok(0),
-            libc::UTIME_NOW => self.machine.clock(libc::CLOCK_REALTIME),
+            libc::UTIME_NOW => self.machine.time_of_day(),
             0..1_000_000_000 => Duration::new(seconds, nanos as u32),
             _ => return Err(Errno::EINVAL.into()),
         };

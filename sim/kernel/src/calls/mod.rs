@@ -10,6 +10,8 @@ mod streams;
 mod system;
 mod threads;
 
+pub use clock::timespec;
+
 use crate::{
     Millis,
     kernel::Machine,

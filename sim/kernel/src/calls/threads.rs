@@ -22,7 +22,7 @@ impl Context<'_> {
             libc::FUTEX_WAIT => Duration::ZERO,
             libc::FUTEX_WAIT_BITSET => match operation & libc::FUTEX_CLOCK_REALTIME {
                 0 => self.machine.clock(libc::CLOCK_MONOTONIC),
-                _ => self.machine.clock(libc::CLOCK_REALTIME),
+                _ => self.machine.time_of_day(),
             },
             other => return Err(unsimulated(&format!("`futex` with operation {other}"))),
         };
