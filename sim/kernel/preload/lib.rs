@@ -12,15 +12,22 @@
 
 mod interface;
 
+use interface::Clocks;
 use std::{
     arch::naked_asm,
     backtrace::Backtrace,
     ffi::{c_char, c_int, c_long, c_void},
     io::{self, Write as _},
-    sync::atomic::{AtomicU32, AtomicU64, Ordering::Relaxed},
+    sync::{
+        OnceLock,
+        atomic::{AtomicU32, Ordering::Relaxed},
+    },
 };
 
 const SYS_CLOCK_GETTIME: c_long = 228;
+const PROT_READ: c_int = 1;
+const MAP_SHARED: c_int = 1;
+const MAP_FAILED: isize = -1;
 const CLOCK_MONOTONIC: c_int = 1;
 const CLOCK_BOOTTIME: c_int = 7;
 const RTLD_NEXT: isize = -1;
@@ -29,11 +36,12 @@ const RUST_EXCEPTION: &[u8; 8] = b"MOZ\0RUST";
 /// One in this many reads of a clock is a system call, so that a loop on the clock gives up its turn.
 const CALL_INTERVAL: u32 = 256;
 
-/// The seconds and nanoseconds of the clocks 0 and 1. The kernel writes them while no thread runs.
-static CLOCKS: [[AtomicU64; 2]; 2] = [const { [const { AtomicU64::new(0) }; 2] }; 2];
+/// The mapping of the kernel's clocks.
+static CLOCKS: OnceLock<&Clocks> = OnceLock::new();
 
 unsafe extern "C" {
     fn dlsym(handle: isize, name: *const c_char) -> *const c_void;
+    fn mmap(at: usize, size: usize, access: c_int, flags: c_int, fd: c_int, offset: i64) -> isize;
     fn signal(number: c_int, handler: extern "C" fn(c_int)) -> usize;
     fn syscall(number: c_long, ...) -> c_long;
     safe fn _exit(code: c_int) -> !;
@@ -45,8 +53,15 @@ unsafe extern "C" {
 static INSTALL: extern "C" fn() = install;
 
 extern "C" fn install() {
-    // SAFETY: The kernel writes only to `CLOCKS`, which is never freed.
-    unsafe { syscall(SYS_CLOCK_GETTIME, interface::SUBSCRIPTION, CLOCKS.as_ptr()) };
+    // SAFETY: The kernel writes no result for this clock.
+    let file = unsafe { syscall(SYS_CLOCK_GETTIME, interface::CLOCK_FILE, 0_usize) };
+    let size = size_of::<Clocks>();
+    // SAFETY: The mapping is new, so it replaces nothing.
+    let address = unsafe { mmap(0, size, PROT_READ, MAP_SHARED, file as c_int, 0) };
+    if address != MAP_FAILED {
+        // SAFETY: The mapping is aligned, and is never removed. A relaxed load needs no write access.
+        _ = CLOCKS.set(unsafe { &*(address as *const Clocks) });
+    }
     // SAFETY: The handler allocates, which may deadlock or crash a thread that it interrupts in the
     // allocator. The kernel sends the signal only to a process that has failed, and then kills it.
     unsafe { signal(interface::BACKTRACE, print_backtrace) };
@@ -60,14 +75,11 @@ unsafe extern "C" fn clock_gettime(id: c_int, output: *mut [u64; 2]) -> c_int {
         CLOCK_BOOTTIME => CLOCK_MONOTONIC,
         _ => id,
     };
-    let time = CLOCKS
-        .get(index as usize)
-        .map(|it| it.each_ref().map(|it| it.load(Relaxed)));
     // Another library may read a clock before `install` has run.
-    match time
-        .filter(|time| time[0] > 0 && !READS.fetch_add(1, Relaxed).is_multiple_of(CALL_INTERVAL))
-    {
-        Some(time) => {
+    let clock = CLOCKS.get().and_then(|it| it.get(index as usize));
+    match clock.filter(|_| !READS.fetch_add(1, Relaxed).is_multiple_of(CALL_INTERVAL)) {
+        Some(clock) => {
+            let time = clock.each_ref().map(|it| it.load(Relaxed));
             // SAFETY: The caller passes a pointer to a `timespec`.
             unsafe { output.write(time) };
             0

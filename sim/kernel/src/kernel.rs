@@ -1,7 +1,12 @@
 //! Starts, signals and ends the processes, and gives them their turns.
 
 use crate::{
-    Command, Millis, Network, directory::Directory, inodes::Inodes, process::Process, sys::OneCpu,
+    Command, Millis, Network,
+    calls::timespec,
+    directory::Directory,
+    inodes::Inodes,
+    process::Process,
+    sys::{Alarm, OneCpu, SharedClocks},
 };
 use fastrand::Rng;
 use std::{
@@ -76,6 +81,7 @@ pub enum Stream {
 pub struct Kernel {
     processes: BTreeMap<Ipv4Addr, Process>,
     machine: Machine,
+    _alarm: Alarm,
     _cpu: Option<OneCpu>,
 }
 
@@ -83,6 +89,7 @@ pub struct Kernel {
 pub(crate) struct Machine {
     pub config: Config,
     pub now: Millis,
+    pub clocks: SharedClocks,
     pub rng: Rng,
     pub network: Network,
     pub inodes: Inodes,
@@ -96,6 +103,12 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
+    fn set_time(&mut self, now: Millis) {
+        self.now = now;
+        let ids = [libc::CLOCK_REALTIME, libc::CLOCK_MONOTONIC];
+        self.clocks.set(ids.map(|id| timespec(self.clock(id))));
+    }
+
     pub fn clock(&self, id: i32) -> Duration {
         match id {
             libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI => {
@@ -112,14 +125,17 @@ impl Machine {
 }
 
 impl Kernel {
-    /// Creates a kernel without processes, at time 0. The current thread stays on its CPU until the
-    /// kernel is dropped.
-    #[must_use]
-    pub fn new(config: Config) -> Self {
+    /// Creates a kernel without processes, at time 0. Until the kernel is dropped, the current thread
+    /// stays on its CPU, and a signal regularly interrupts its blocking calls.
+    ///
+    /// # Errors
+    /// Fails if the process has reached its limit of timers, descriptors or memory.
+    pub fn new(config: Config) -> io::Result<Self> {
         Directory::remove_abandoned(&config.directory);
         let mut rng = Rng::with_seed(config.seed);
-        let machine = Machine {
+        let mut machine = Machine {
             now: 0,
+            clocks: SharedClocks::new()?,
             network: Network::new(rng.fork(), config.max_latency),
             inodes: Inodes::new(config.start()),
             events: VecDeque::new(),
@@ -130,11 +146,13 @@ impl Kernel {
             rng,
             config,
         };
-        Self {
+        machine.set_time(0);
+        Ok(Self {
             processes: BTreeMap::new(),
             machine,
+            _alarm: Alarm::start()?,
             _cpu: OneCpu::bind(),
-        }
+        })
     }
 
     /// Starts a process, after it has killed the host's previous one.
@@ -202,7 +220,9 @@ impl Kernel {
 
     /// Sets the time, unless it is already later.
     pub fn advance(&mut self, now: Millis) {
-        self.machine.now = self.machine.now.max(now);
+        if now > self.machine.now {
+            self.machine.set_time(now);
+        }
         self.machine.network.advance(self.machine.now);
     }
 

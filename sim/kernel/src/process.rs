@@ -44,8 +44,6 @@ pub struct Process {
     pub is_frozen: bool,
     /// The id of the thread that ran last, unless it has given up its turn.
     pub current: Option<u32>,
-    /// The address at which the preloaded library reads the clocks.
-    pub clocks: Option<u64>,
     threads_created: u32,
     /// The time of the last call, and the number of calls at that time.
     calls: (Millis, u64),
@@ -104,7 +102,6 @@ impl Process {
             threads: Vec::new(),
             is_frozen: false,
             current: None,
-            clocks: None,
             threads_created: 0,
             calls: (0, 0),
         };
@@ -131,7 +128,6 @@ impl Process {
             let (thread, config) = (self.threads[index].id, &machine.config);
             if self.calls.0 != machine.now {
                 self.calls = (machine.now, 0);
-                self.update_clocks(machine);
             }
             self.calls.1 += 1;
             let stepped = match self.calls.1 > config.max_calls {
@@ -144,15 +140,6 @@ impl Process {
             stepped.map_err(|end| self.explain(thread, end, machine))?;
         }
         Ok(())
-    }
-
-    pub fn update_clocks(&self, machine: &Machine) {
-        let times = [libc::CLOCK_REALTIME, libc::CLOCK_MONOTONIC].map(|id| machine.clock(id));
-        let words = times.map(|it| calls::timespec(it).map(u64::to_ne_bytes));
-        if let Some(address) = self.clocks {
-            // If the process has ended, its next step says so.
-            _ = (self.tracee.memory).write(address, words.as_flattened().as_flattened());
-        }
     }
 
     fn choose(&mut self, machine: &mut Machine) -> Option<usize> {

@@ -52,7 +52,7 @@ impl Run {
         });
         let (log, ends) = Default::default();
         let mut run = Self {
-            kernel,
+            kernel: kernel.unwrap(),
             now: 0,
             log,
             ends,

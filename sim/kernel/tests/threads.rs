@@ -34,6 +34,19 @@ fn all_waits_take_virtual_time() {
 }
 
 #[test]
+fn most_reads_of_a_clock_need_no_call() {
+    program(|_| {
+        thread::sleep(HOUR);
+        // This is more than the limit of calls without a wait.
+        for _ in 0..100_000 {
+            assert_eq!(SystemTime::now(), UNIX_EPOCH + EPOCH + HOUR);
+        }
+    });
+    let mut run = Run::new(0, 2);
+    assert_eq!([1, 2].map(|it| run.finish().success(it)), [3_600_000; 2]);
+}
+
+#[test]
 fn only_a_thread_that_polls_each_millisecond_oversleeps() {
     program(|number| {
         for _ in 0..1100 {

@@ -4,7 +4,7 @@ use super::{Context, Result, Stop};
 use crate::{
     Millis,
     process::Wait,
-    sys::{PANIC, SUBSCRIPTION},
+    sys::{CLOCK_FILE, PANIC},
 };
 use std::time::Duration;
 use syscalls::Errno;
@@ -17,11 +17,7 @@ const LONG_NAP: Millis = 50;
 impl Context<'_> {
     pub(super) fn clock_gettime(&mut self, id: i32, output: u64) -> Result {
         match id {
-            SUBSCRIPTION => {
-                self.process.clocks = Some(output);
-                self.process.update_clocks(self.machine);
-                Ok(0)
-            }
+            CLOCK_FILE => self.give(&self.machine.clocks.file),
             PANIC => Err(Stop::Fail("has panicked".to_owned())),
             _ => self.write_time(output, self.machine.clock(id)),
         }

@@ -94,9 +94,10 @@ impl Context<'_> {
         self.give(&file)
     }
 
-    fn give(&mut self, file: &File) -> Result {
-        let call = self.thread().call;
-        Ok(self.process.tracee.add_file(&call, file)?)
+    /// Returns a new descriptor of the process for a real file.
+    pub(super) fn give(&self, file: &File) -> Result {
+        let call = &self.process.threads[self.index].call;
+        Ok(self.process.tracee.add_file(call, file)?)
     }
 
     pub(super) fn mkdir(&mut self, directory: u64, address: u64, mode: u32) -> Result {

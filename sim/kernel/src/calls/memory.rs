@@ -59,8 +59,9 @@ impl Context<'_> {
 
     /// Reads an array of `iovec`.
     pub(super) fn buffers(&self, address: u64, count: u64) -> Result<Vec<Buffer>> {
-        let addresses = (address..).step_by(16).take(count as usize);
-        (addresses.map(|it| Ok(self.load_words(it)?.into()))).collect()
+        let mut words = self.process.tracee.memory.words_from(address);
+        let mut next = || words.next().map(|(_, word)| word).ok_or(Errno::EFAULT);
+        (0..count).map(|_| Ok((next()?, next()?))).collect()
     }
 
     /// Reads the buffers of a `msghdr`.

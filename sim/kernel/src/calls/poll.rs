@@ -34,10 +34,11 @@ impl Context<'_> {
         match (operation, exists) {
             (libc::EPOLL_CTL_ADD, true) => return Err(Errno::EEXIST.into()),
             (libc::EPOLL_CTL_ADD, false) | (libc::EPOLL_CTL_MOD, true) => {
+                let [a, b, c, d, data @ ..] = self.load::<12>(event)?;
                 let interest = Interest {
                     file,
-                    events: u32::from_ne_bytes(self.load(event)?) | ALWAYS,
-                    data: u64::from_ne_bytes(self.load(event + 4)?),
+                    events: u32::from_ne_bytes([a, b, c, d]) | ALWAYS,
+                    data: u64::from_ne_bytes(data),
                     reported: None,
                 };
                 interests.insert(fd, interest);

@@ -2,6 +2,9 @@
 
 use syscalls::{Errno, Sysno, syscall};
 
+/// The number of words that one system call reads ahead.
+const CHUNK_WORDS: usize = 128;
+
 /// The memory of the child with this process id.
 #[derive(Clone, Copy)]
 pub struct Memory(pub(super) i32);
@@ -16,6 +19,18 @@ impl Memory {
         let (local, length) = (buffer.as_mut_ptr(), buffer.len());
         // SAFETY: The buffer is valid for writing.
         unsafe { self.copy(Sysno::process_vm_readv, local, address, length) }
+    }
+
+    /// Returns the address and the value of each word from `start` to the end of the mapping.
+    pub fn words_from(self, start: u64) -> impl Iterator<Item = (u64, u64)> {
+        let chunks = (start..)
+            .step_by(8 * CHUNK_WORDS)
+            .map_while(move |address| {
+                let mut words = [[0; 8]; CHUNK_WORDS];
+                let length = self.read_some(address, words.as_flattened_mut()).ok()?;
+                Some(words.into_iter().take(length / 8).map(u64::from_ne_bytes))
+            });
+        (start..).step_by(8).zip(chunks.flatten())
     }
 
     pub fn write(self, address: u64, bytes: &[u8]) -> Result<(), Errno> {

@@ -3,6 +3,8 @@
 #![allow(unsafe_code, reason = "std has no seccomp, ptrace or pidfd")]
 
 mod affinity;
+mod alarm;
+mod clocks;
 mod filter;
 #[path = "../../preload/interface.rs"]
 mod interface;
@@ -10,7 +12,9 @@ mod memory;
 mod spawn;
 
 pub use affinity::OneCpu;
-pub use interface::{BACKTRACE, PANIC, SUBSCRIPTION};
+pub use alarm::Alarm;
+pub use clocks::SharedClocks;
+pub use interface::{BACKTRACE, CLOCK_FILE, PANIC};
 
 use memory::Memory;
 use std::{
@@ -24,8 +28,6 @@ use std::{
 };
 use syscalls::{Errno, Sysno, syscall};
 
-/// How often the wait for a call checks that its thread makes progress.
-const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// The unit of the CPU times in `/proc`.
 const CLOCK_TICK: Duration = Duration::from_millis(10);
 
@@ -68,22 +70,22 @@ pub enum Silence {
 }
 
 impl Tracee {
-    /// Waits for the next call of any thread. `tid` is the thread that is running.
+    /// Waits for the next call of any thread. `tid` is the thread that is running. The current thread
+    /// needs an [`Alarm`], without which the wait may never end.
     pub fn receive(&mut self, tid: u32, limit: Duration) -> Result<Call, Silence> {
         // The limits count CPU time and sleep, so that a busy machine exceeds neither.
         let (mut first_cpu_time, mut asleep) = (None, Duration::ZERO);
         loop {
-            let [has_call, has_ended] = self.poll();
-            if has_ended {
-                return Err(Silence::Exited(self.reap()));
-            } else if has_call {
-                match self.take_call() {
-                    Some(call) => return Ok(call),
-                    None => continue,
-                }
+            match self.take_call() {
+                Ok(call) => return Ok(call),
+                // Before Linux 6.11, the end of the process does not interrupt the wait.
+                Err(_) if self.has_ended() => return Err(Silence::Exited(self.reap())),
+                Err(Errno::EINTR) => {}
+                // A signal has withdrawn the call.
+                Err(_) => continue,
             }
             let (is_asleep, cpu_time) = self.activity(tid).unwrap_or_default();
-            asleep += CHECK_INTERVAL * u32::from(is_asleep);
+            asleep += alarm::INTERVAL * u32::from(is_asleep);
             if cpu_time.saturating_sub(*first_cpu_time.get_or_insert(cpu_time)) >= limit {
                 return Err(Silence::Spins);
             } else if asleep >= limit {
@@ -92,27 +94,26 @@ impl Tracee {
         }
     }
 
-    fn poll(&self) -> [bool; 2] {
+    fn has_ended(&self) -> bool {
         let mut entries = [&self.listener, &self.pidfd].map(|it| libc::pollfd {
             fd: it.as_raw_fd(),
             events: libc::POLLIN,
             revents: 0,
         });
         // SAFETY: The pointer is to two entries.
-        unsafe { libc::poll(entries.as_mut_ptr(), 2, CHECK_INTERVAL.as_millis() as i32) };
+        unsafe { libc::poll(entries.as_mut_ptr(), 2, 0) };
         // The listener hangs up when the process ends, and may do so first.
         let [listener, pidfd] = entries.map(|it| it.revents);
-        let has_ended = pidfd != 0 || listener & libc::POLLHUP != 0;
-        [listener & libc::POLLIN != 0, has_ended]
+        pidfd != 0 || listener & libc::POLLHUP != 0
     }
 
-    /// Returns `None` if a signal has interrupted the call.
-    fn take_call(&self) -> Option<Call> {
+    fn take_call(&self) -> Result<Call, Errno> {
         // SAFETY: The structure consists of integers.
         let mut call: libc::seccomp_notif = unsafe { mem::zeroed() };
+        let (listener, request) = (self.listener.as_raw_fd(), libc::SECCOMP_IOCTL_NOTIF_RECV);
         // SAFETY: The request takes this structure.
-        unsafe { self.request(libc::SECCOMP_IOCTL_NOTIF_RECV, &raw mut call) }.ok()?;
-        Some(Call {
+        unsafe { syscall!(Sysno::ioctl, listener, request, &raw mut call) }?;
+        Ok(Call {
             id: call.id,
             tid: call.pid,
             number: call.data.nr,

@@ -138,18 +138,17 @@ fn pointers(strings: &[CString]) -> Vec<*const c_char> {
 
 /// Removes the vDSO and the real random bytes from a new program's auxiliary vector, and returns that.
 fn edit_auxv(memory: Memory, stack: u64, random: [u8; 16]) -> io::Result<Vec<u8>> {
-    let word_at = |address| {
-        let mut word = [0; 8];
-        (memory.read(address, &mut word)).map(|()| u64::from_ne_bytes(word))
-    };
-    // The stack holds the number of arguments, the arguments and the environment, and then the vector.
-    let mut address = stack + 8 * (word_at(stack)? + 2);
-    while word_at(address)? != 0 {
-        address += 8;
+    let mut words = memory.words_from(stack);
+    let mut next = || words.next().ok_or(Errno::EFAULT);
+    // The stack holds the number of arguments, the arguments, the environment, and then the vector.
+    // A null pointer ends each of the two lists.
+    next()?;
+    for _ in 0..2 {
+        while next()?.1 != 0 {}
     }
     let mut auxv = Vec::new();
-    for address in (address + 8..).step_by(16) {
-        let (mut key, value) = (word_at(address)?, word_at(address + 8)?);
+    loop {
+        let ((address, mut key), (_, value)) = (next()?, next()?);
         if key == libc::AT_SYSINFO_EHDR {
             key = libc::AT_IGNORE;
             memory.write(address, &key.to_ne_bytes())?;
@@ -158,10 +157,9 @@ fn edit_auxv(memory: Memory, stack: u64, random: [u8; 16]) -> io::Result<Vec<u8>
         }
         auxv.extend([key, value].map(u64::to_ne_bytes).as_flattened());
         if key == libc::AT_NULL {
-            break;
+            return Ok(auxv);
         }
     }
-    Ok(auxv)
 }
 
 /// Runs in its parent's memory, so it makes only system calls.

@@ -45,7 +45,7 @@ const MAX_CALLS: u64 = 1_000_000;
 /// The hosts of a run with programs.
 pub(crate) struct Machines {
     shared: Rc<Shared>,
-    /// The futures that stand for the processes. Each step polls them.
+    /// The futures that stand for the processes.
     mains: BTreeMap<Ipv4Addr, Program>,
     /// Runs the API server's connections.
     api: Lockstep,
@@ -177,8 +177,8 @@ impl Shared {
         .await
     }
 
-    /// Runs the processes until they wait, or the run has failed.
-    fn run_processes(&self) {
+    /// Runs the processes until they wait, or the run has failed. Returns whether one has exited.
+    fn run_processes(&self) -> bool {
         let (connection, mut kernel) = (connection(), self.sockets.kernel());
         let mut processes = self.processes.borrow_mut();
         while let Some((host, event)) = kernel.run() {
@@ -205,6 +205,7 @@ impl Shared {
         }
         let state = &mut *connection.state();
         (processes.values_mut()).for_each(|it| it.output.check_for_panic(state));
+        processes.values().any(|it| it.exit.is_some())
     }
 
     fn on_event(&self, state: &mut State, host: Ipv4Addr, process: &mut Process, event: Event) {
@@ -249,6 +250,7 @@ impl Machines {
             max_turn: MAX_TURN,
             max_calls: MAX_CALLS,
         });
+        let kernel = kernel.expect("the test can create a timer and a file in memory");
         let shared = Rc::new(Shared {
             programs: programs.clone(),
             situations: simulation.sometimes.clone(),
@@ -352,8 +354,7 @@ impl Hosts for Machines {
             self.apply_faults();
         } else if self.api.next_step().is_some_and(|at| at <= self.now) {
             self.api.step();
-        } else {
-            self.shared.run_processes();
+        } else if self.shared.run_processes() {
             self.poll_mains();
         }
         None
