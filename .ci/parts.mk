@@ -40,6 +40,8 @@ kubernetes: $(kubernetes)
 node: suite/node dask_pods $(spark_on_node)
 core library cli docs: %: area/%
 
+# The runtime shares Go packages with the control plane, and concurrent builds would both compile them.
+runtime: control_plane
 build browser demo python: binaries
 python_exit: python
 $(operator) $(kubernetes) suite/chaos: binaries control_plane
