@@ -43,6 +43,7 @@ core library cli docs: %: area/%
 # The runtime shares Go packages with the control plane, and concurrent builds would both compile them.
 runtime: control_plane
 build browser demo python: binaries
+build: export SUITES := $(filter suite/%,$(run))
 python_exit: python
 $(operator) $(kubernetes) suite/chaos: binaries control_plane
 suite/node dask_pods: binaries control_plane runtime

@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
-# Builds all tests, and checks that the README's second command rebuilds no dependency of the first.
+# Builds the tests and the suites in $SUITES, and checks that the README's second command rebuilds no dependency of the first.
 source .ci/lib/common.sh
 
 cargo test --locked --workspace --no-run 2>&1 | tee "$logs/tests-build.txt"
-# A name with a dot selects some tests of a suite.
-mapfile -t suites < <(.ci/change --list | sed -n '/\./d; s|^suite/|--test=|p')
-cargo test --locked --workspace --no-run "${suites[@]}"
+read -ra suites <<<"${SUITES:?}"
+cargo test --locked --workspace --no-run "${suites[@]/#suite\//--test=}"
 
 # Cargo prints a path in parentheses after each crate of the workspace.
 compiled() { awk '/Compiling/ && !/\(/' "$@" | sort -u; }
