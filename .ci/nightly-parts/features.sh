@@ -23,6 +23,8 @@ check_feature() {
 }
 # `kube` alone does not build, because its user selects the Kubernetes version. `kubernetes` adds only that selection.
 for feature in '' backend driver fake file http kubernetes metrics openapi process timeline; do check_feature "$feature"; done
+# The workspace enables all of this crate's features, but most users enable none.
+cargo clippy --locked --package evenkeel-testing -- -D warnings
 
 macos=aarch64-apple-darwin windows=x86_64-pc-windows-gnu
 rustup target add "$macos" "$windows"

@@ -4,7 +4,6 @@ source .ci/lib/common.sh
 
 cargo fmt --all --check
 workspace=(--locked --workspace --features evenkeel/openapi)
-cargo clippy "${workspace[@]}" --all-targets -- -D warnings
-cargo clippy "${workspace[@]}" --test '*' -- -D warnings
-# The workspace enables all of this crate's features, but most users enable none.
-cargo clippy --locked --package evenkeel-testing -- -D warnings
+# `--all-targets` would check each library a second time as a benchmark, even if it has no tests.
+cargo clippy "${workspace[@]}" --lib --bins --examples --tests -- -D warnings
+cargo clippy "${workspace[@]}" --test '*' --bench '*' -- -D warnings
