@@ -15,6 +15,10 @@ def words_in_tiers():
     return set(re.findall(r"\w+", re.sub(r"(^|\s)#.*", "", text))) | set(re.findall(r"\w+", " ".join(parts())))
 
 
+def without_comments(rust_file):
+    return re.sub(r"//.*", "", rust_file.read_text())
+
+
 def parts():
     return subprocess.check_output([ROOT / ".ci/run", "--list"], text=True).split()
 
@@ -25,6 +29,16 @@ class NothingIsLeftOut(unittest.TestCase):
         nightly = "".join(path.read_text() for path in ROOT.glob(".ci/nightly-parts/*.sh"))
         self.assertTrue(suites)
         self.assertEqual({name for name in suites if f"suite/{name}" not in parts() and f"--test {name}" not in nightly}, set())
+
+    def test_each_crate_with_unit_tests_runs_them(self):
+        manifests = subprocess.check_output(["git", "ls-files", "*Cargo.toml"], cwd=ROOT, text=True).split()
+        self.assertTrue(manifests)
+        for manifest in manifests:
+            source, settings = (ROOT / manifest).with_name("src"), tomllib.loads((ROOT / manifest).read_text())
+            if any("#[test]" in without_comments(path) for path in source.rglob("*.rs")):
+                targets = [settings.get("lib", {})] if (source / "lib.rs").exists() else []
+                targets += settings.get("bin", [{}] if (source / "main.rs").exists() else [])
+                self.assertTrue(any(target.get("test", True) for target in targets), manifest)
 
     def test_each_python_file_with_tests_runs(self):
         # pytest discovers the files of adapters/python that start with `test_`.
