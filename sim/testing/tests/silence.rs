@@ -130,7 +130,7 @@ fn driver_crashes_at_notices_and_reports() {
         .driver(|cluster| async {
             let starts = shared::<Starts>();
             assert_eq!(starts.0.replace(1), 0, "the driver has restarted");
-            record_losses(cluster).await
+            serve(cluster, template(), 20).await;
         })
         .faults([Fault::DriverCrash])
         .fault_period(secs(1))
