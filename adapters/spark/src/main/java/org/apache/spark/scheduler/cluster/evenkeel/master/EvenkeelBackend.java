@@ -28,8 +28,6 @@ import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Settings;
 import org.apache.spark.scheduler.cluster.evenkeel.internals.Fields;
-import org.apache.spark.scheduler.cluster.evenkeel.internals.MigrationGuards;
-import org.apache.spark.scheduler.cluster.evenkeel.internals.Rollbacks;
 import org.slf4j.Logger;
 import scala.Function1;
 import scala.Option;
@@ -79,8 +77,6 @@ public final class EvenkeelBackend extends CoarseGrainedSchedulerBackend {
     super.start();
     // Unlike the allocator, a master only warns about unknown settings.
     Settings.unknown(conf()).forEach(key -> LOG.warn("Ignoring the unknown setting {}", key));
-    MigrationGuards.install(conf());
-    Rollbacks.install(this);
     try {
       Path dir = FleetManager.createDir();
       String binary = Binary.find(conf());
