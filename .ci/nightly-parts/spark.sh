@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
-# Runs all tests of the Spark masters with one jar on the latest patch release of each Spark 4, and on a real node with the newest.
+# Runs all tests of the Spark masters with one jar on the latest patch release of each Spark 4.
 source .ci/lib/common.sh
 source .ci/lib/spark.sh
 
 plugin_tests() { (cd adapters/spark/tests && python3 -m unittest -v master.test_spark allocator.{test_allocator.Links,test_guards.Master}); }
-node_tests() { (cd adapters/spark/tests && ../../../tests/node/up.sh python3 -m unittest -v master.test_node); }
 
 export PATH=$PWD/target/spark-python/bin:$PATH
 python3 -m venv target/spark-python
@@ -15,4 +14,3 @@ cargo build --locked --release
 for version in 4.0.5 4.1.4 4.2.1 4.3.0; do
   step "$version" with_spark "$version" plugin_tests
 done
-if node_available master.test_node; then with_spark "$version" node_tests; fi

@@ -160,6 +160,13 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>com.clearspring.analytics</groupId>
+      <artifactId>stream</artifactId>
+      <version>2.9.8</version>
+      <scope>test</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
       <groupId>org.roaringbitmap</groupId>
       <artifactId>RoaringBitmap</artifactId>
       <version>1.3.0</version>
@@ -261,7 +268,7 @@
               ).java]</exclude>
               <exclude>%regex[(?x)src/main/java/.*/evenkeel/master/(
                 AuthenticatedFiles | Capacity | ClassArchive | DeviceLauncher | Devices | DriverIsolation | EvenkeelBackend | Launch |
-                LauncherHandle | LocalExecutors | LogServlet | Metrics | PodExecutors | PoolExecutors | PoolQueue | ProcessExecutors |
+                LauncherHandle | LocalExecutors | LogServlet | PoolExecutors | PoolQueue | ProcessExecutors |
                 StandbyClient | WarmPython | Warmup
               ).java]</exclude>
               <exclude>%regex[(?x)src/test/java/.*/evenkeel/allocator(/[a-z]+)?/(

@@ -372,6 +372,18 @@ class Applications(skips.TestCase):
         app.finish(app.occupy(later, 1, "the next probe", 120))
         self.assertEqual(later.error, "")
 
+    def test_a_job_is_aborted_on_request_if_the_driver_may_not_create_pods(self):
+        app = self.start({"evenkeel.abortJobs": "true"})
+        role = f"/apis/rbac.authorization.k8s.io/v1/namespaces/{app.namespace.name}/roles/spark"
+        (rule,) = self.server.request("GET", role)["rules"]
+        rule["verbs"].remove("create")
+        self.server.request("PATCH", role, {"rules": [rule]})
+        app.sleep(1)  # until the API server's cache of roles has the change
+        app.kubelet.lose("1", DELETIONS[0])
+        job = app.submit(1)
+        app.wait_until(lambda: job.error is not None, "the abort", 120)
+        self.assertIn("Executors can't start: RBAC does not allow", job.error)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -4,20 +4,17 @@ Requires SPARK_HOME and EVENKEEL_BIN (the evenkeel binary). The `Long` class als
 `python3 -m unittest master.test_spark.Short` runs only the short tests.
 """
 
-import json
 import os
 import re
 import signal
-import subprocess
 import unittest
 from pathlib import Path
 
-from rig import JOBS, KUBECTL
+from rig import JOBS
 from rig.client_mode import Base, Run, processes
 from rig.launcher import JAR
 from rig.pool import https_endpoint, pool
 
-HERE = Path(__file__).parent
 KERBEROS = "-Djava.security.krb5.realm=B -Djava.security.krb5.kdc=127.0.0.1:9"  # the KDC is never contacted
 BACKEND = "CoarseGrainedExecutorBackend"
 
@@ -70,59 +67,21 @@ class Short(Base):
         self.assert_gone(lambda: processes(run.marker, ""), 10)
 
     def test_an_invalid_profile_aborts_only_its_own_jobs(self):
-        run = Run(JOBS / "master/profiles.py", master="spark+evenkeel://kube", kubeconfig=self.start_cluster().kubeconfig)
-        out, _ = self.assert_succeeds(run)
+        out, _ = self.assert_succeeds(Run(JOBS / "master/profiles.py"))
         self.assertEqual(len(out.splitlines()), 2, out)
 
-    def test_pods_and_processes_are_configured_as_in_spark(self):
-        secret = {"kubernetes.executor.secretKeyRef._SPARK_AUTH_SECRET": "name:key"}
-        run = Run(JOBS / "master/pods.py", master="spark+evenkeel://kube", command=HERE / "simulated.sh", **secret)
-        out, log = self.assert_succeeds(run)
-        self.assertEqual(len(out.splitlines()), 4, out)
-        self.assertEqual(log.count("spark+evenkeel://kube keeps working but gets no new features"), 1, log)
-
-    def test_jobs_wait_for_an_unavailable_webhook(self):
-        run = Run(JOBS / "master/unavailable_webhook.py", master="spark+evenkeel://kube", kubeconfig="kubeconfig")
-        out, _ = self.assert_succeeds(run)
-        self.assertEqual(len(out.splitlines()), 2, out)
+    def test_the_fleet_file_suits_a_driver_behind_a_forwarded_address(self):
+        out, _ = self.assert_succeeds(Run(JOBS / "master/forwarded_address.py"))
+        self.assertEqual(len(out.splitlines()), 1, out)
 
     def test_silent_node_loss_is_not_a_task_failure(self):
         out, _ = self.assert_succeeds(Run(JOBS / "master/node_loss.py"))
         self.assertEqual(len(out.splitlines()), 4, out)
 
-    def test_no_pod_outlives_a_killed_program(self):
-        file = self.start_cluster().kubeconfig
-        kubectl = [KUBECTL, "--kubeconfig", file]
-
-        def running():
-            found = subprocess.check_output([*kubectl, "get", "pods", "--field-selector=status.phase=Running", "-o", "json"])
-            return json.loads(found)["items"]
-
-        settings = {
-            "executor.instances": 5,
-            "executor.extraJavaOptions": "-Da=1 '-Db=2 3' -Dc=4",
-            "authenticate": "true",
-            "authenticate.secret": "a b",
-        }
-        run = Run(JOBS / "wordcount.py", master="spark+evenkeel://kube", kubeconfig=file, **settings)
-        self.addCleanup(run.process.kill)
-        pod = run.wait_for(lambda: len(pods := running()) == 5 and pods[0])
-        variables = {variable["name"]: variable.get("value") for variable in pod["spec"]["containers"][0]["env"]}
-        options = [variables[f"SPARK_JAVA_OPT_{number}"] for number in range(3)]
-        self.assertEqual(options, ["@/etc/evenkeel/options", "-Db=2 3", "-Dc=4"])
-        self.assertEqual(variables["_SPARK_AUTH_SECRET"], "a b", "without a configured Secret, the value should be inline")
-        self.assertIn("spark.kubernetes.executor.secretKeyRef._SPARK_AUTH_SECRET=SECRET:KEY", run.log())
-        self.assertLess(len(variables), 20, "each variable adds API server work for every pod")
-        options = pod["metadata"]["annotations"]["evenkeel.dev/java-options"].split()
-        self.assertEqual(len(set(options)), len(options), "JVM options should not be duplicated")
-        self.assertLessEqual({"--add-opens=java.base/java.nio=ALL-UNNAMED", "-Da=1"}, set(options))
-        run.kill()
-        self.assert_gone(lambda: processes(run.marker, "") or running(), 10)
-
     def test_a_startup_failure_ends_the_program_with_the_reason(self):
         for settings, reason in [
             ({"command": "/no/evenkeel"}, "/no/evenkeel is not an executable file"),
-            ({"master": "spark+evenkeel://moon"}, "Unknown master URL .*//moon"),
+            ({"master": "spark+evenkeel://kube"}, "Unknown master URL .*//kube: use .*//process .*//pool/NAME .*k8s://"),
             ({"hadoop.hadoop.security.authentication": "kerberos", "kerberos.principal": "a@B", "driver.extraJavaOptions": KERBEROS},
              "Both principal and keytab must be defined"),
             ({"executor.extraJavaOptions": "-javaagent:/no/agent.jar"}, "Executors can't start: .*agent"),

@@ -9,14 +9,15 @@ from pyspark.resource import ExecutorResourceRequests, ResourceProfileBuilder, T
 from jobs.helpers import evenkeel_pid, start_context, wait_until
 
 sc = start_context(executor_instances=0, dynamicAllocation_enabled="true", dynamicAllocation_shuffleTracking_enabled="true")
-gpu = ExecutorResourceRequests().resource("gpu", 1)
-profile = ResourceProfileBuilder().require(gpu).require(TaskResourceRequests().resource("gpu", 1)).build
+# A process cannot have a variable with this name. The default profile's group already exists, so only the new one gets it.
+sc._jsc.sc().executorEnvs().put("NOT=A_NAME", "1")
+profile = ResourceProfileBuilder().require(ExecutorResourceRequests().cores(1)).require(TaskResourceRequests().cpus(1)).build
 for _ in range(2):
     try:
         sc.range(0, 1, numSlices=1).withResources(profile).collect()
-        raise SystemExit("the job succeeded although its GPU has no vendor")
+        raise SystemExit("the job succeeded although its executors are invalid")
     except Py4JJavaError as error:
-        assert "Cannot create executors for resource profile 1: " in str(error) and "vendor" in str(error), error
+        assert "Cannot create executors for resource profile 1: " in str(error) and "variable name" in str(error), error
 print("the jobs were aborted with the reason")
 
 before = evenkeel_pid(sc)

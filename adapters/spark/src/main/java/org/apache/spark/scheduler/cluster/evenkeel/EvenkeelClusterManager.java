@@ -8,7 +8,7 @@ import org.apache.spark.scheduler.TaskSchedulerImpl;
 import org.apache.spark.scheduler.cluster.evenkeel.master.EvenkeelBackend;
 
 /**
- * The cluster manager for the master URLs {@code spark+evenkeel://process}, {@code …://kube} and {@code …://pool/NAME}.
+ * The cluster manager for the master URLs {@code spark+evenkeel://process} and {@code …://pool/NAME}.
  */
 public final class EvenkeelClusterManager implements ExternalClusterManager {
   @Override

@@ -89,11 +89,6 @@ public final class EvenkeelBackend extends CoarseGrainedSchedulerBackend {
     }
     executors = manager.attach(this, scheduler, this::removeExecutor, (id, loss) -> {});
     LogServlet.attach(sc, this::logFile, executors::lossDescription);
-    manager.timer.every(Duration.ofSeconds(10), () -> {
-      if (manager.groups.active().stream().anyMatch(group -> group.spec.has("roll"))) {
-        Metrics.of(sc).forEach((id, metrics) -> manager.requests.post("/v1/executors/" + id + "/metrics", metrics));
-      }
-    });
     if (provider instanceof PoolExecutors) {
       manager.timer.every(PoolQueue.POLL_INTERVAL, new PoolQueue(conf(), manager, () -> getExecutorIds().size())::poll);
     }
@@ -111,14 +106,12 @@ public final class EvenkeelBackend extends CoarseGrainedSchedulerBackend {
     switch (parts.length > 1 ? parts[0] + "/" : parts[0]) {
       case "process":
         return new ProcessExecutors(launch, dir);
-      case "kube":
-        return new PodExecutors(launch, binary);
       case "pool/":
         return new PoolExecutors(launch, dir, binary, parts[1]);
       default:
         throw new SparkException("Unknown master URL " + SCHEME + masterLocation
-            + ": use spark+evenkeel://process for local processes, spark+evenkeel://kube for pods,"
-            + " or spark+evenkeel://pool/NAME for a pool");
+            + ": use spark+evenkeel://process for local processes, or spark+evenkeel://pool/NAME for a pool."
+            + " For pods, use a k8s:// master and set spark.kubernetes.allocation.pods.allocator=dev.evenkeel.spark.Allocator");
     }
   }
 

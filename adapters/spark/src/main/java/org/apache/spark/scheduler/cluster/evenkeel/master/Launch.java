@@ -1,6 +1,5 @@
 package org.apache.spark.scheduler.cluster.evenkeel.master;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,7 +19,7 @@ final class Launch {
   static final String NUMBER = "$(EVENKEEL_EXECUTOR_NUMBER)";
 
   /** The environment variable from which an executor reads the driver's authentication secret. */
-  static final String SECRET = "_SPARK_AUTH_SECRET";
+  private static final String SECRET = "_SPARK_AUTH_SECRET";
 
   final SparkContext sc;
   final SparkConf conf;
@@ -101,9 +100,5 @@ final class Launch {
   /** Escapes text so that {@code $(VAR)} references in it are not expanded. */
   static String escape(String text) {
     return text.replace("$", "$$");
-  }
-
-  static void addVariable(ArrayNode variables, String name, String value) {
-    variables.addObject().put("name", name).put("value", value);
   }
 }

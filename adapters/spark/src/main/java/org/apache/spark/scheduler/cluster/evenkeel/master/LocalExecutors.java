@@ -60,7 +60,7 @@ abstract class LocalExecutors implements ExecutorProvider {
     ObjectNode container = spec.putArray("containers").addObject().put("name", "executor").put("image", "none");
     command.forEach(container.putArray("command")::add);
     ArrayNode env = container.putArray("env");
-    variables.forEach((name, value) -> Launch.addVariable(env, name, value));
+    variables.forEach((name, value) -> env.addObject().put("name", name).put("value", value));
     return group;
   }
 }
