@@ -12,7 +12,7 @@ ROOT = Path(__file__).resolve().parents[2]
 TESTS = ROOT / "adapters/spark/tests"
 # The files that refer to the Spark tests.
 PATTERNS = [".ci/parts.mk", ".ci/*/*.sh", ".github/**/*.yml", ".justfile", "*.md", "docs/**/*.md", "tests/*.md", "tests/*/*.sh"]
-PATTERNS += ["adapters/cli/tests/spark/*.sh", "adapters/python/tests/*.py", "adapters/spark/tests/README.md"]
+PATTERNS += ["adapters/python/tests/*.py", "adapters/spark/tests/README.md"]
 PATTERNS += [f"adapters/spark/tests/**/*.{suffix}" for suffix in ("py", "sh", "java")]
 # Replaces what the modules use during their import: packages that may be missing, the node's certificate, and a download.
 STUBS = """

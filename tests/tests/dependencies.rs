@@ -84,7 +84,7 @@ fn dependencies_point_inwards() {
         ("driver", format!("{front_ends} http")),
         ("operator", format!("{front_ends} http driver")),
         // These take the items that the facade does not export from the crates behind it.
-        ("import", "evenkeel api port file operator".to_owned()),
+        ("import", "evenkeel api port operator".to_owned()),
         ("sim", "evenkeel api backend file runtime".to_owned()),
         ("kernel", String::new()),
         (

@@ -138,14 +138,8 @@ Exit status:
 
 const IMPORT_HELP: &str = "\
 Examples:
-  # Import a manifest, such as a SparkApplication or a Job
+  # Import a manifest, such as a Job or a RayCluster
   evenkeel import nightly.yaml -o fleet.yaml
-
-  # Import Spark settings and override one of them
-  evenkeel import conf/spark-defaults.conf --set spark.executor.instances=50
-
-  # Import a script that calls spark-submit
-  evenkeel import submit.sh
 
   # Import an object from a cluster
   kubectl get deployment web -o yaml | evenkeel import -
@@ -154,9 +148,7 @@ Examples:
   evenkeel import deployment.yaml --resource
 
 The format is detected from the content of the file. Supported formats:
-  Spark       spark-defaults.conf or a ConfigMap that contains it, a script
-              that calls spark-submit, EMR or Livy JSON, SparkApplication,
-              ScheduledSparkApplication, SparkConnect, SparkCluster
+  Spark       SparkCluster
   Dask        DaskCluster, DaskWorkerGroup, DaskJob
   Ray         RayCluster, RayJob, RayService
   Kubernetes  Deployment, StatefulSet, ReplicaSet, Job, JobSet, CronJob,
@@ -170,31 +162,6 @@ Exit status:
   1    the fleet file was written, but something could not be carried over
   2    invalid usage, the input is unreadable or describes no executors, or
        the output file already exists
-";
-
-const SPARK_HELP: &str = "\
-Examples:
-  # Import a file
-  evenkeel import-spark conf/spark-defaults.conf > fleet.yaml
-
-  # Override a setting
-  evenkeel import-spark conf/spark-defaults.conf -o fleet.yaml \\
-    --set spark.executor.instances=50
-
-  # Import the settings in a ConfigMap
-  kubectl get configmap app -o jsonpath='{.data.spark\\.properties}' |
-    evenkeel import-spark -
-
-A comment next to each value in the fleet file names the Spark key it came from.
-Keys that could not be carried over are listed with the reason, on standard
-error and at the end of the file. The file also lists the keys that need no
-equivalent. Use --keys to see the full mapping.
-
-Exit status:
-  0    everything was carried over or needs no equivalent
-  1    the fleet file was written, but some keys could not be carried over
-  2    invalid usage, the settings are unreadable or Spark would reject them,
-       or the output file already exists
 ";
 
 const REPLAY_HELP: &str = "\
@@ -299,12 +266,9 @@ pub enum Command {
     /// Describe the keys of a fleet file: rule, default and meaning
     #[command(after_help = CONFIG_HELP)]
     Config(ConfigArgs),
-    /// Generate a fleet file from Spark settings or a Kubernetes manifest
+    /// Generate a fleet file from a Kubernetes manifest
     #[command(after_help = IMPORT_HELP)]
     Import(ImportArgs),
-    /// Generate a fleet file from a spark-defaults.conf
-    #[command(after_help = SPARK_HELP)]
-    ImportSpark(SparkArgs),
     /// Replay a flight record and compare the results
     #[command(after_help = REPLAY_HELP)]
     Replay(ReplayArgs),
@@ -532,46 +496,15 @@ pub struct ImportArgs {
     /// File to import, or - for standard input
     #[arg(value_parser = path_parser())]
     pub file: PathBuf,
-    /// Override a Spark setting, like --conf of spark-submit; can be repeated
-    #[arg(long, value_name = "KEY=VALUE", value_parser = parse_setting)]
-    pub set: Vec<(String, String)>,
     /// Generate a Fleet resource for the operator instead of a fleet file
     #[arg(long)]
     pub resource: bool,
-    /// Output options.
-    #[command(flatten)]
-    pub to: OutputArgs,
-}
-
-/// Options that select where a generated fleet file is written.
-#[derive(Debug, Args)]
-pub struct OutputArgs {
     /// Write the fleet file to FILE, or - for standard output [default: -]
     #[arg(short, long, value_name = "FILE", value_parser = path_parser())]
     pub output: Option<PathBuf>,
     /// Overwrite the output file if it exists
     #[arg(long, requires = "output")]
     pub force: bool,
-}
-
-/// Arguments of `evenkeel import-spark`.
-#[derive(Debug, Args)]
-pub struct SparkArgs {
-    /// Path to spark-defaults.conf, or - for standard input
-    #[arg(required_unless_present = "keys", value_parser = path_parser())]
-    pub conf: Option<PathBuf>,
-    /// Override a Spark setting, like --conf of spark-submit; can be repeated
-    #[arg(long, value_name = "KEY=VALUE", value_parser = parse_setting)]
-    pub set: Vec<(String, String)>,
-    /// Create pods in fixed batches like Spark, instead of as fast as the API server accepts them
-    #[arg(long)]
-    pub keep_ramp: bool,
-    /// Output options.
-    #[command(flatten)]
-    pub to: OutputArgs,
-    /// Print a table of how each Spark key is imported, without reading a file
-    #[arg(long)]
-    pub keys: bool,
 }
 
 /// Arguments of `evenkeel replay`.
@@ -669,13 +602,6 @@ pub fn parse_address(text: &str) -> Result<SocketAddr, String> {
 
 pub fn parse_duration(text: &str) -> Result<Span, String> {
     Duration::parse(text).map(|duration| duration.0)
-}
-
-fn parse_setting(text: &str) -> Result<(String, String), String> {
-    let (key, value) = text
-        .split_once('=')
-        .ok_or_else(|| format!("{text:?} is not a valid setting; expected KEY=VALUE"))?;
-    Ok((key.trim().to_owned(), value.trim().to_owned()))
 }
 
 #[cfg(test)]

@@ -41,7 +41,6 @@ fn main() -> ExitCode {
         Command::Validate(args) => validate::validate(&args),
         Command::Config(args) => config::config(&args),
         Command::Import(args) => import::import(&args),
-        Command::ImportSpark(args) => import::import_spark(&args),
         Command::Replay(args) => replay::replay(&args),
         Command::Report(args) => report::report(&args),
         Command::Explain(args) => explain::explain(&args),

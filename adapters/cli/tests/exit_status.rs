@@ -28,12 +28,9 @@ const CASES: &str = "
 2 validate missing.yaml
 0 config
 2 config no_such_key
-0 import spark.conf
-1 import spark.conf --set spark.kubernetes.executor.decommissionLabel=a
-2 import missing.conf
-0 import-spark spark.conf
-1 import-spark spark.conf --set spark.kubernetes.executor.decommissionLabel=a
-2 import-spark missing.conf
+0 import pod.yaml
+1 import misspelled.yaml
+2 import missing.yaml
 0 replay flight
 1 replay altered
 2 replay other.yaml
@@ -109,10 +106,9 @@ fn help_lists_exactly_the_statuses_that_each_command_returns() {
     };
     write("other.yaml", &FAKE.replace("demo", "other"));
     write("stuck.yaml", STUCK);
-    write(
-        "spark.conf",
-        "spark.app.name a\nspark.kubernetes.container.image i\n",
-    );
+    let pod = "kind: Pod\nspec: {containers: [{name: a, image: i}]}\n";
+    write("pod.yaml", pod);
+    write("misspelled.yaml", &format!("{pod}metdata: {{}}\n"));
     write(
         "kubeconfig",
         "{current-context: x, contexts: [{name: x, context: {cluster: c, user: u}}],

@@ -34,113 +34,6 @@ pub fn variable(container: &Value, name: &str) -> Value {
     found.map_or(Value::Null, |entry| entry["value"].clone())
 }
 
-const APPLICATION: &str = "\
-apiVersion: sparkoperator.k8s.io/v1beta2
-kind: SparkApplication
-metadata: {name: nightly, namespace: jobs, labels: {team: data}}
-spec:
-  type: Python
-  mode: cluster
-  image: spark:4.1
-  mainApplicationFile: local:///opt/nightly.py
-  sparkVersion: 4.1.0
-  restartPolicy: {type: Never}
-  sparkConf: {spark.network.timeout: 300s, spark.executor.memory: 1g}
-  hadoopConfigMap: hadoop
-  volumes: [{name: cache, hostPath: {path: /mnt/cache}}, {name: drivers, emptyDir: {}}]
-  dynamicAllocation: {enabled: true, minExecutors: 3, maxExecutors: 30}
-  driver: {cores: 1, memory: 2g, serviceAccount: spark}
-  executor:
-    cores: 4
-    coreLimit: 5000m
-    memory: 8g
-    javaOptions: '-Dre=\\d+'
-    env: [{name: LEVEL, value: info}]
-    envVars: {OLDER: '1'}
-    labels: {tier: batch}
-    gpu: {name: nvidia.com/gpu, quantity: 1}
-    tolerations: [{key: spot, operator: Exists}]
-    volumeMounts: [{name: cache, mountPath: /cache}]
-    sidecars: [{name: log, image: log:1}]
-    securityContext: {runAsUser: 185}
-";
-
-#[test]
-fn a_spark_application_becomes_its_executors() {
-    let (status, fleet, err) = import(APPLICATION);
-    assert_eq!((status, err.as_str()), (0, ""));
-    assert_eq!(
-        (&fleet["fleet"], &fleet["namespace"]),
-        (&json!("nightly"), &json!("jobs"))
-    );
-    let group = &fleet["groups"]["executors"];
-    assert_eq!(
-        (&group["target"], &group["maximum"]),
-        (&json!(3), &json!(30))
-    );
-    let template = &group["template"];
-    assert_eq!(
-        template["metadata"]["labels"],
-        json!({"team": "data", "tier": "batch"})
-    );
-    let spec = &template["spec"];
-    assert_eq!(spec["serviceAccountName"], "spark");
-    assert_eq!(spec["tolerations"][0]["key"], "spot");
-    let main = &spec["containers"][0];
-    assert_eq!(
-        main["resources"],
-        json!({"requests": {"cpu": "4", "memory": "11468Mi"},
-        "limits": {"cpu": "5000m", "memory": "11468Mi", "nvidia.com/gpu": 1}})
-    );
-    assert_eq!(main["securityContext"]["runAsUser"], 185);
-    for (name, value) in [
-        ("LEVEL", "info"),
-        ("OLDER", "1"),
-        ("HADOOP_CONF_DIR", "/etc/hadoop/conf"),
-        ("SPARK_JAVA_OPT_0", "-Dre=\\d+"),
-        ("SPARK_JAVA_OPT_1", "-Dspark.network.timeout=300s"),
-    ] {
-        assert_eq!(variable(main, name), value, "{name}");
-    }
-    assert_eq!(spec["containers"][1]["name"], "log");
-    let volumes: Vec<_> = spec["volumes"]
-        .as_array()
-        .expect("a list")
-        .iter()
-        .map(|entry| entry["name"].as_str())
-        .collect();
-    assert_eq!(
-        volumes,
-        [
-            Some("hadoop-conf"),
-            Some("cache"),
-            Some("spark-local-dir-1")
-        ]
-    );
-}
-
-#[test]
-fn unsupported_application_fields_are_reported() {
-    let more = APPLICATION.replace(
-        "  executor:\n",
-        "  batchScheduler: volcano\n  executor:\n    instanses: 3\n",
-    );
-    let (status, _, err) = import(&more);
-    assert_eq!(status, 1);
-    let lines: Vec<_> = err.lines().collect();
-    assert!(
-        lines[0].starts_with("not carried over: spec.batchScheduler: ")
-            && lines[1].starts_with("not carried over: spec.executor.instanses: "),
-        "{err}"
-    );
-    // `import-spark` accepts it too, and `--set` overrides the manifest.
-    let (status, out, _) = run_with_input(
-        &["import-spark", "-", "--set", "spark.executor.cores=2"],
-        APPLICATION,
-    );
-    assert!(status == 0 && out.contains("cpu: \"2\""), "{out}");
-}
-
 #[test]
 fn workers_of_dask_and_ray_find_their_cluster() {
     let (status, fleet, err) = import(
@@ -371,38 +264,6 @@ fn fields_outside_the_pod_template_are_used_or_reported() {
 }
 
 #[test]
-fn an_application_has_the_operators_defaults_and_order() {
-    let (status, fleet, err) = import(
-        "kind: SparkApplication\nmetadata: {name: a}\nspec:\n  image: i\n  imagePullPolicy: Always\n  sparkConf: {spark.kubernetes.container.image: other, spark.kubernetes.container.image.pullPolicy: Never}\n",
-    );
-    assert_eq!((status, err.as_str()), (0, ""));
-    let group = &fleet["groups"]["executors"];
-    assert_eq!(group["target"], 1);
-    let container = &group["template"]["spec"]["containers"][0];
-    assert_eq!(
-        (&container["image"], &container["imagePullPolicy"]),
-        (&json!("i"), &json!("Never"))
-    );
-}
-
-#[test]
-fn settings_may_all_be_on_the_command_line() {
-    let set = [
-        "import-spark",
-        "-",
-        "--set",
-        "spark.kubernetes.container.image=i",
-    ];
-    for text in [
-        "# for spark-submit\nhive.x 1\n",
-        "spark.app.name a\nkind: b\n",
-    ] {
-        let (status, out, err) = run_with_input(&set, text);
-        assert!(status == 0 && out.contains("image: i"), "{err}");
-    }
-}
-
-#[test]
 fn input_without_executors_is_rejected_with_its_kind() {
     for (text, expected) in [
         (
@@ -413,9 +274,12 @@ fn input_without_executors_is_rejected_with_its_kind() {
             "{\"a\": 1}",
             "error: standard input: the input describes no executors",
         ),
-        ("hello\n", "error: standard input: found no Spark settings"),
         (
-            "{\\rtf1 spark.executor.cores 2}",
+            "hello\n",
+            "error: standard input: the input is not a Kubernetes manifest",
+        ),
+        (
+            "{\\rtf1 kind: Pod}",
             "error: standard input:1:1: the file is rich text",
         ),
     ] {
@@ -425,15 +289,6 @@ fn input_without_executors_is_rejected_with_its_kind() {
             "{err}"
         );
     }
-    let (status, _, err) = run_with_input(
-        &["import-spark", "-"],
-        "kind: Deployment\nspec: {template: {spec: {containers: []}}}\n",
-    );
-    assert!(
-        status == 2
-            && err.contains("this is a Deployment, not a Spark application; use `evenkeel import`"),
-        "{err}"
-    );
 }
 
 /// Returns a Deployment with additional fields in its spec and in its container.
@@ -487,8 +342,6 @@ fn misspelled_mistyped_and_unread_input_is_reported() {
     );
     let other = "---\nkind: TrainingJob\nspec: {containers: []}\n---\nkind: Service\n";
     assert_eq!(reported(&(deployment("", "") + other)), ["TrainingJob"]);
-    let script = "spark-submit --conf spark.kubernetes.container.image=i --executor-memry 8g a.py";
-    assert_eq!(reported(script), ["--executor-memry"]);
 }
 
 #[test]
@@ -535,4 +388,21 @@ fn a_dash_as_output_is_standard_output() {
     let (status, out, _) = run_in(dir.path(), &["import", "-", "-o", "-"], &deployment("", ""));
     assert!(status == 0 && out.contains("\ngroups:\n"), "{out}");
     assert!(!dir.path().join("-").exists());
+}
+
+#[test]
+fn an_existing_file_is_only_overwritten_with_force() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let run = |replicas: &str, flags: &[&str]| {
+        let args = [&["import", "-", "-o", "fleet.yaml"], flags].concat();
+        run_in(dir.path(), &args, &deployment(replicas, ""))
+    };
+    let written = || std::fs::read_to_string(dir.path().join("fleet.yaml")).expect("a file");
+    assert_eq!(run("replicas: 2", &[]), (0, String::new(), String::new()));
+    let (status, _, err) = run("replicas: 3", &[]);
+    assert_eq!(status, 2);
+    assert_contains(&err, "already exists; choose another file or pass --force");
+    assert_contains(&written(), "target: 2");
+    assert_eq!(run("replicas: 3", &["--force"]).0, 0);
+    assert_contains(&written(), "target: 3");
 }

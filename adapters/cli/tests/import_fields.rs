@@ -17,12 +17,6 @@ const RAY: &str = "{rayVersion: 2.53.0, authOptions: {mode: token}, tlsOptions: 
 const DASK: &str = "worker: {replicas: 1, metadata: {labels: {}},
     spec: {containers: [{name: a, image: 'a:1'}]}}";
 
-const SPARK: &str = "{image: 'a:1', driver: {serviceAccount: s}, sparkConf: {},
-    dynamicAllocation: {enabled: true}, nodeSelector: {}, volumes: [{name: v, emptyDir: {}}],
-    executor: {gpu: {name: a.example/gpu, quantity: 1}, secrets: [{name: s, path: /s}],
-    configMaps: [{name: c, path: /c}], envSecretKeyRefs: {KEY: {name: s, key: k}}, labels: {},
-    volumeMounts: [{name: v, mountPath: /v}], tolerations: [{key: t}], template: POD}}";
-
 const CONF: &str = "{spark.kubernetes.container.image: 'a:1'}";
 
 /// An input of each kind, after the paths in it that cannot affect executors. `OWN` stands for the
@@ -45,22 +39,9 @@ OWN spec.headGroupSpec | {kind: RayCluster, META, spec: RAY}
 OWN status spec.rayClusterSpec.headGroupSpec | {kind: RayJob, META, spec: {rayClusterSpec: RAY},
     status: {rayClusterName: c}}
 OWN spec.rayClusterConfig.headGroupSpec | {kind: RayService, META, spec: {rayClusterConfig: RAY}}
-OWN spec.driver spec.sparkConf | {kind: SparkApplication, META, spec: SPARK}
-OWN spec.template.driver spec.template.sparkConf | {kind: ScheduledSparkApplication, META,
-    spec: {template: SPARK}}
-OWN spec.server | {kind: SparkConnect, META, spec: {server: {}, executor: {template: POD}}}
-OWN spec.driverSpec spec.sparkConf | {apiVersion: spark.apache.org/v1, kind: SparkApplication, META,
-    spec: {runtimeVersions: {}, driverSpec: {}, sparkConf: CONF, executorSpec: {podTemplateSpec: POD}}}
 OWN spec.masterSpec | {apiVersion: spark.apache.org/v1, kind: SparkCluster, META, spec: {
     masterSpec: {}, sparkConf: CONF, clusterTolerations: {instanceConfig: {initWorkers: 1}},
     workerSpec: {statefulSetMetadata: {}, statefulSetSpec: {template: POD}}}}
-OWN | {kind: ConfigMap, META, data: {conf: spark.kubernetes.container.image a}}
-[0].Properties | [{Classification: spark-defaults, Properties: CONF}, {Classification: spark,
-    Properties: {}}]
-| {name: a, configurationOverrides: {}, jobDriver: {sparkSubmitJobDriver: {entryPoint: a.py,
-    sparkSubmitParameters: --conf spark.kubernetes.container.image=a}}}
-conf | {file: a.py, conf: CONF}
-| CONF
 ";
 
 /// Adds a field with a unique name to about one in `rarity` maps, and records its path.
@@ -117,7 +98,6 @@ fn is_listed(text: &str, prefix: &str, path: &str, name: &str) -> bool {
 fn an_unknown_field_is_carried_over_or_reported() {
     let mut inputs = INPUTS.to_owned();
     for (name, text) in [
-        ("SPARK", SPARK),
         ("RAY", RAY),
         ("DASK", DASK),
         ("POD", POD),

@@ -10,10 +10,6 @@ const DASK: &str =
     "kind: DaskCluster\nmetadata: {name: a}\nspec: {worker: {replicas: COUNT, spec: POD}}";
 const JOB: &str =
     "kind: Job\nmetadata: {name: a}\nspec: {parallelism: COUNT, template: {spec: POD}}";
-const KUBEFLOW: &str = "apiVersion: sparkoperator.k8s.io/v1beta2\nkind: SparkApplication
-metadata: {name: a}\nspec: {image: 'IMAGE'}";
-const APACHE: &str = "apiVersion: spark.apache.org/v1\nkind: SparkApplication
-metadata: {name: a}\nspec: {sparkConf: {spark.kubernetes.container.image: 'IMAGE'}}";
 
 /// Imports an object with the given number of pods and an extra field in its container.
 fn import(object: &str, count: &str, field: &str) -> (i32, String, String) {
@@ -51,35 +47,8 @@ fn a_placeholder_for_a_count_is_named_with_the_target_used() {
 
 #[test]
 fn a_placeholder_for_a_name_is_reported() {
-    for object in [DEPLOYMENT, KUBEFLOW, APACHE] {
-        let object = object.replace("IMAGE", "a:1");
-        let object = object.replace("{name: a}", "{name: '${NAME}'}");
-        let (status, _, err) = import(&object, "1", "tty: true");
-        assert_eq!(status, 1, "{err}");
-        assert_contains(&err, "${NAME} is an unfilled placeholder");
-    }
-}
-
-#[test]
-fn a_placeholder_for_a_spark_image_is_reported_and_can_be_set() {
-    for object in [KUBEFLOW, APACHE] {
-        let input = object.replace("IMAGE", "${IMAGE}");
-        let (status, _, err) = run_with_input(&["import", "-"], &input);
-        assert_eq!(status, 1, "{err}");
-        assert_contains(&err, "${IMAGE} is an unfilled placeholder");
-        assert_contains(&err, "--set spark.kubernetes.container.image=VALUE");
-        let set = "spark.kubernetes.container.image=x:1";
-        let (status, out, err) = run_with_input(&["import", "-", "--set", set], &input);
-        assert_eq!(status, 0, "{err}");
-        assert_contains(&out, "x:1");
-    }
-}
-
-#[test]
-fn a_kubeflow_image_overrides_the_executor_image_in_spark_conf() {
-    let conf = "'new:1', sparkConf: {spark.kubernetes.executor.container.image: 'old:1'}";
-    let input = KUBEFLOW.replace("'IMAGE'", conf);
-    let (status, out, err) = run_with_input(&["import", "-"], &input);
-    assert_eq!(status, 0, "{err}");
-    assert!(out.contains("new:1") && !out.contains("old:1"), "{out}");
+    let object = DEPLOYMENT.replace("{name: a}", "{name: '${NAME}'}");
+    let (status, _, err) = import(&object, "1", "tty: true");
+    assert_eq!(status, 1, "{err}");
+    assert_contains(&err, "${NAME} is an unfilled placeholder");
 }

@@ -133,7 +133,7 @@ spec:
 
 const APACHE: &str = "\
 apiVersion: spark.apache.org/v1
-kind: SparkApplication
+kind: SparkCluster
 metadata: {name: ledger}
 spec:
   runtimeVersions: {sparkVersion: 4.1.0}
@@ -143,32 +143,17 @@ spec:
 ";
 
 #[test]
-fn the_api_version_selects_the_importer() {
-    let (status, fleet, err) = import(&format!(
-        "{APACHE}  pyFiles: a.py\n  executorSpec: {{podTemplateSpec: {{spec: {{priorityClassName: low}}}}}}\n"
-    ));
-    assert_eq!((status, err.as_str()), (0, ""));
-    let group = &fleet["groups"]["executors"];
-    assert_eq!(group["target"], 2);
-    let spec = &group["template"]["spec"];
-    assert_eq!(spec["priorityClassName"], "low");
-    assert_eq!(spec["containers"][0]["image"], "spark:4.1.0");
-    assert_eq!(
-        spec["containers"][0]["resources"]["limits"]["memory"],
-        "5734Mi"
-    );
-
+fn a_known_kind_of_another_api_group_is_rejected() {
     let (status, _, err) = import(&APACHE.replace("spark.apache.org", "other.example"));
     assert_eq!(status, 2);
-    assert_contains(&err, "SparkApplication (other.example/v1)");
+    assert_contains(&err, "SparkCluster (other.example/v1)");
 }
 
 #[test]
 fn a_spark_cluster_becomes_its_workers() {
     let cluster = |max: u32| {
         let counts = format!("{{initWorkers: 3, minWorkers: 3, maxWorkers: {max}}}");
-        let text = APACHE.replace("SparkApplication", "SparkCluster");
-        format!("{text}  clusterTolerations: {{instanceConfig: {counts}}}\n")
+        format!("{APACHE}  clusterTolerations: {{instanceConfig: {counts}}}\n")
     };
     let (status, fleet, err) = import(&cluster(3));
     assert_eq!((status, err.as_str()), (0, ""));

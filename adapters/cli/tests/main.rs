@@ -17,7 +17,6 @@ mod import;
 mod import_fields;
 mod import_mistakes;
 mod import_operators;
-mod import_spark;
 mod kit;
 mod logging;
 mod manage;
@@ -42,7 +41,6 @@ mod serving;
 mod skip;
 #[cfg(target_os = "linux")]
 mod slow_readers;
-mod spark_pods;
 mod standard_streams;
 mod stopping;
 #[cfg(target_os = "linux")]

@@ -1,7 +1,6 @@
-//! Imports the objects of Apache's Spark operator (`spark.apache.org`).
+//! Imports the SparkCluster of Apache's Spark operator (`spark.apache.org`).
 
 use super::{
-    Application,
     input::Field,
     items, kinds,
     pods::Object,
@@ -9,51 +8,6 @@ use super::{
 };
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-
-/// The fields of an application that do not affect executors.
-const DRIVER_FIELDS: &str = "mainClass jars files driverArgs proxyUser deploymentMode driverSpec \
-    driverServiceIngressList driverHttpRouteList driverGrpcRouteList";
-
-/// Imports the executors of a SparkApplication.
-pub fn import_application(root: &Field<'_>, origin: &str) -> Application {
-    let mut application = Application::default();
-    let mut set = |key: &str, value: &str| application.set(key, value, origin);
-    let spec = root.get("spec");
-    // The operator's defaults, which `sparkConf` overrides.
-    set("spark.authenticate", "true");
-    // The main file is the first of `jars`, `pyFiles` and `sparkRFiles` that is set.
-    let has_jars = spec.get("jars").is_present();
-    for (field, language) in [("sparkRFiles", "r"), ("pyFiles", "python")] {
-        let files = spec.get(field).str();
-        if files.is_some_and(|files| !files.is_empty()) && !has_jars {
-            set("spark.kubernetes.resource.type", language);
-        }
-    }
-    for (key, value) in read_conf(&spec) {
-        set(key, &value);
-    }
-    if let Some(name) = root.at("metadata.name").str() {
-        set("spark.app.name", name);
-        let label = "spark.kubernetes.executor.label.spark.operator/spark-app-name";
-        set(label, name);
-    }
-    if let Some(namespace) = root.at("metadata.namespace").str() {
-        set("spark.kubernetes.namespace", namespace);
-    }
-    let source = spec.at("executorSpec.podTemplateSpec");
-    application.template = source.is_present().then(|| template::read(&source));
-    let pod = source.peek().to_string();
-    for config_map in spec.get("configMapSpecs").items() {
-        match pod.contains(&format!("\"name\":{}", config_map.peek()["name"])) {
-            true => config_map.unsupported("executors use this ConfigMap; create it yourself"),
-            false => config_map.unneeded("executors do not use this ConfigMap"),
-        }
-    }
-    spec.unneeded_keys(DRIVER_FIELDS, "does not affect executors");
-    let reason = "only tells the operator when to stop or restart the driver";
-    spec.unneeded_keys("applicationTolerations", reason);
-    application
-}
 
 /// Reads `sparkConf`, with the Spark version filled into image names.
 fn read_conf<'a>(spec: &Field<'a>) -> BTreeMap<&'a str, String> {

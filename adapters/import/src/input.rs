@@ -163,17 +163,6 @@ impl<'a> Field<'a> {
         self.child(key, &self.value[key])
     }
 
-    /// Like [`Self::get`], but ignores the case of the key.
-    pub fn get_any_case(&self, key: &str) -> Self {
-        let mut keys = self
-            .value
-            .as_object()
-            .into_iter()
-            .flat_map(|map| map.keys());
-        let found = keys.find(|other| other.eq_ignore_ascii_case(key));
-        self.get(found.map_or(key, String::as_str))
-    }
-
     /// Returns the field at a dotted path, such as `spec.replicas`.
     pub fn at(&self, keys: &str) -> Self {
         keys.split('.').fold(self.clone(), |map, key| map.get(key))

@@ -1,60 +1,39 @@
 //! Chooses the importer for a Kubernetes object, and handles the fields that all objects have.
 
-use super::{Application, apache, dask, input::Field, kubeflow, pods::Object, ray, workloads};
-use crate::spark::properties;
+use super::{apache, dask, input::Field, pods::Object, ray, workloads};
 use serde_json::Value;
 
-/// The result of importing an object.
-pub enum Imported {
-    Application(Application),
-    /// The Spark settings in a ConfigMap.
-    Settings(Application),
-    Pods(Object),
-}
-
-/// Imports an object. The second argument is the name of the input, for messages.
-type Importer = fn(&Field<'_>, &str) -> Result<Option<Imported>, String>;
+/// Imports an object. Returns `None` if it describes no executors.
+type Importer = fn(&Field<'_>) -> Result<Option<Object>, String>;
 
 /// The API groups and kinds of each importer. The core group is written as `core`. An object
 /// without an `apiVersion` goes to the first importer for its kind.
-const IMPORTERS: [(&str, &str, Importer); 8] = [
-    (
-        "sparkoperator.k8s.io",
-        "SparkApplication ScheduledSparkApplication SparkConnect",
-        |root, name| Ok(Some(Imported::Application(kubeflow::import(root, name)))),
-    ),
-    ("spark.apache.org", "SparkApplication", |root, name| {
-        let application = apache::import_application(root, name);
-        Ok(Some(Imported::Application(application)))
-    }),
-    ("spark.apache.org", "SparkCluster", |root, _| {
-        Ok(Some(Imported::Pods(apache::import_cluster(root))))
+const IMPORTERS: [(&str, &str, Importer); 5] = [
+    ("spark.apache.org", "SparkCluster", |root| {
+        Ok(Some(apache::import_cluster(root)))
     }),
     (
         "kubernetes.dask.org",
         "DaskCluster DaskJob DaskWorkerGroup",
-        |root, _| Ok(Some(Imported::Pods(dask::import(root)))),
+        |root| Ok(Some(dask::import(root))),
     ),
     (
         "ray.io",
         "RayCluster RayJob RayCronJob RayService",
-        |root, _| Ok(Some(Imported::Pods(ray::import(root)?))),
+        |root| Ok(Some(ray::import(root)?)),
     ),
-    ("jobset.x-k8s.io", "JobSet", |root, _| {
-        Ok(Some(Imported::Pods(workloads::import_job_set(root))))
+    ("jobset.x-k8s.io", "JobSet", |root| {
+        Ok(Some(workloads::import_job_set(root)))
     }),
     (
         "core apps batch extensions",
         "Pod pod PodTemplate Deployment StatefulSet DaemonSet ReplicaSet ReplicationController \
          Job CronJob",
-        |root, _| {
+        |root| {
             workloads::refuse_recreate(root)?;
-            Ok(workloads::import(root).map(Imported::Pods))
+            Ok(workloads::import(root))
         },
     ),
-    ("core", "ConfigMap", |root, name| {
-        Ok(import_config_map(root, name).map(Imported::Settings))
-    }),
 ];
 
 /// Prefixes of the labels and annotations by which an object asks for a queue or a batch scheduler.
@@ -63,7 +42,7 @@ const SCHEDULING_PREFIXES: &str = "kueue.x-k8s.io/ volcano.sh/ scheduling.volcan
     ray.io/priority-class-name";
 
 /// Imports an object. Returns `None` if it describes no executors.
-pub fn import(root: &Field<'_>, name: &str) -> Result<Option<Imported>, String> {
+pub fn import(root: &Field<'_>) -> Result<Option<Object>, String> {
     let kind = root.get("kind").str().unwrap_or_default();
     let group = root.get("apiVersion").str().map(api_group);
     let contains = |list: &str, word: &str| list.split(' ').any(|item| item == word);
@@ -73,7 +52,7 @@ pub fn import(root: &Field<'_>, name: &str) -> Result<Option<Imported>, String> 
     let Some((_, _, importer)) = found else {
         return Ok(None);
     };
-    let imported = importer(root, name)?;
+    let imported = importer(root)?;
     finish_object(root);
     Ok(imported)
 }
@@ -96,7 +75,7 @@ pub fn describe(document: &Value) -> String {
 }
 
 /// Handles the status, and the metadata that the importer did not use.
-pub fn finish_object(root: &Field<'_>) {
+fn finish_object(root: &Field<'_>) {
     root.get("status").unneeded("written by the cluster");
     finish_metadata(&root.get("metadata"));
 }
@@ -124,23 +103,4 @@ pub fn finish_metadata(metadata: &Field<'_>) {
             }
         }
     }
-}
-
-/// Returns the Spark settings in a ConfigMap, if it has any.
-fn import_config_map(root: &Field<'_>, name: &str) -> Option<Application> {
-    let mut settings = Vec::new();
-    for (_, file) in root.get("data").entries() {
-        let found = properties::read(file.str().unwrap_or_default(), name);
-        match found
-            .iter()
-            .any(|setting| setting.key.starts_with("spark."))
-        {
-            true => settings.extend(found),
-            false => file.unsupported(
-                "contains no Spark settings; if executors need it, mount it in the pod template",
-            ),
-        }
-    }
-    root.unneeded_keys("immutable", "applies to the ConfigMap");
-    (!settings.is_empty()).then(|| settings.into())
 }

@@ -6,29 +6,28 @@
 mod apache;
 mod content;
 mod dask;
-mod emr;
+mod document;
 mod input;
 mod kinds;
-mod kubeflow;
 mod manifest;
+mod name;
 mod placeholders;
 mod pods;
 mod ray;
 mod resource;
-mod spark;
-mod submit;
 mod template;
 mod workloads;
 
-pub use spark::{ImportError, document::Document, keys_table as spark_keys_table};
+pub use document::Document;
 
-use content::Content;
 use evenkeel::file;
 use evenkeel_api::waits::one_line;
-use evenkeel_port::template::object;
-use input::Omissions;
 use serde_json::Value;
-use spark::Setting;
+
+/// An error for input that cannot be imported.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct ImportError(String);
 
 /// A generated fleet file, and the input that it does not cover.
 #[derive(Debug)]
@@ -98,40 +97,14 @@ impl Generated {
     }
 }
 
-/// A Spark application, independent of the format that it was read from.
-#[derive(Debug, Default)]
-pub(crate) struct Application {
-    pub settings: Vec<Setting>,
-    /// The pod template, which the settings override.
-    pub template: Option<Value>,
-    /// The items other than settings that are not carried over.
-    pub omissions: Omissions,
-}
-
-impl Application {
-    /// Adds a setting. `origin` says where it was set.
-    pub fn set(&mut self, key: &str, value: &str, origin: &str) {
-        self.settings.push(Setting::new(key, value, origin));
-    }
-}
-
-impl From<Vec<Setting>> for Application {
-    fn from(settings: Vec<Setting>) -> Self {
-        Self {
-            settings,
-            ..Self::default()
-        }
-    }
-}
-
 /// Generates a fleet file from `text`, whose format is detected. `name` identifies the input in
-/// messages, and `set` overrides its Spark settings.
+/// messages.
 ///
 /// # Errors
 /// The format is not recognized, or the input does not describe a valid fleet.
-pub fn import(text: &str, name: &str, set: &[(String, String)]) -> Result<Generated, ImportError> {
+pub fn import(text: &str, name: &str) -> Result<Generated, ImportError> {
     let mut warnings = Vec::new();
-    let generated = generate(text, name, set, &mut warnings)?;
+    let generated = generate(text, name, &mut warnings)?;
     Ok(generated.with_input_warnings(warnings))
 }
 
@@ -139,13 +112,9 @@ pub fn import(text: &str, name: &str, set: &[(String, String)]) -> Result<Genera
 ///
 /// # Errors
 /// [`import`] fails, or the fleet cannot be expressed as a resource.
-pub fn import_as_resource(
-    text: &str,
-    name: &str,
-    set: &[(String, String)],
-) -> Result<Generated, ImportError> {
+pub fn import_as_resource(text: &str, name: &str) -> Result<Generated, ImportError> {
     let mut warnings = Vec::new();
-    let generated = generate(text, name, set, &mut warnings)?;
+    let generated = generate(text, name, &mut warnings)?;
     let generated = resource::convert(generated, &documents(text, name).unwrap_or_default(), name)?;
     Ok(generated.with_input_warnings(warnings))
 }
@@ -162,77 +131,14 @@ pub fn documents(text: &str, name: &str) -> Result<Vec<Value>, file::FileError> 
     ))
 }
 
-/// Like [`import`], but accepts only Spark applications. With `keep_ramp`, the fleet creates
-/// executors in Spark's fixed batches.
-///
-/// # Errors
-/// The input is not a Spark application, or does not describe a valid fleet.
-pub fn import_spark(
-    text: &str,
-    name: &str,
-    set: &[(String, String)],
-    keep_ramp: bool,
-) -> Result<Generated, ImportError> {
-    let mut warnings = Vec::new();
-    let application = match content::detect(text, name, &mut warnings)? {
-        Content::Spark(application) => application,
-        // All Spark settings may come from the command line.
-        Content::Unrecognized(settings, _) if !set.is_empty() => settings.into(),
-        Content::Unrecognized(_, error) => return Err(error),
-        Content::Pods(objects, _) => {
-            let kind = objects.first().map_or("", |object| object.kind.as_str());
-            let message = "not a Spark application; use `evenkeel import`";
-            return Err(ImportError(format!("{name}: this is a {kind}, {message}")));
-        }
-    };
-    let generated = spark::generate(application, set, name, keep_ramp)?;
-    Ok(generated.with_input_warnings(warnings))
-}
-
-fn generate(
-    text: &str,
-    name: &str,
-    set: &[(String, String)],
-    warnings: &mut Vec<String>,
-) -> Result<Generated, ImportError> {
-    match content::detect(text, name, warnings)? {
-        Content::Spark(application) => spark::generate(application, set, name, false),
-        Content::Pods(..) if !set.is_empty() => Err(ImportError(format!(
-            "{name}: --set only applies to Spark settings, and this file has none"
-        ))),
-        Content::Pods(objects, rest) => pods::generate(&objects, &rest, name),
-        // All settings may come from the command line.
-        Content::Unrecognized(settings, _) if settings.is_empty() && !set.is_empty() => {
-            spark::generate(Application::default(), set, name, false)
-        }
-        Content::Unrecognized(_, error) => Err(error),
-    }
+fn generate(text: &str, name: &str, warnings: &mut Vec<String>) -> Result<Generated, ImportError> {
+    let (objects, rest) = content::parse(text, name, warnings)?;
+    pods::generate(&objects, &rest, name)
 }
 
 /// Returns the items of a JSON array, or nothing if the value is not an array.
 fn items(list: &Value) -> &[Value] {
     list.as_array().map_or(&[], Vec::as_slice)
-}
-
-/// Parses a pod template file. Returns its document, and the fields that are not part of a template.
-fn parse_template_file(text: &str, name: &str) -> Result<(Value, Vec<String>), String> {
-    let documents = manifest::parse(text, name, &mut Vec::new());
-    let mut documents = documents.map_err(|error| error.to_string())?;
-    if documents.len() > 1 {
-        return Err(format!(
-            "{name} contains several YAML documents; expected one Pod"
-        ));
-    }
-    let document = documents.pop().unwrap_or_default();
-    let ((), omissions) = input::read(&document, |root| match object::kind_of(&document) {
-        None | Some("Pod") => {
-            template::mark_copied(root);
-            kinds::finish_object(root);
-        }
-        Some(_) => root.skip(),
-    });
-    let unknown = omissions.unsupported.into_iter().map(|(field, _)| field);
-    Ok((document, unknown.collect()))
 }
 
 /// Appends a titled list of items and reasons to the file as YAML comments.

@@ -1,14 +1,11 @@
 //! Generates a fleet file from objects that have pod templates.
 
 use super::{
-    Generated, append_comments,
-    input::{Field, Omissions},
-    placeholders,
-};
-use crate::spark::{
-    ImportError,
+    Generated, ImportError, append_comments,
     document::{Document, path},
-    fleet_name,
+    input::{Field, Omissions},
+    name::fleet_name,
+    placeholders,
 };
 use evenkeel_api::waits::one_line;
 use serde_json::Value;

@@ -1,8 +1,7 @@
 //! `evenkeel import --resource`: converts a generated fleet file into a Fleet resource.
 
-use super::{Generated, append_comments};
-use crate::spark::{
-    ImportError,
+use super::{
+    Generated, ImportError, append_comments,
     document::{Document, path},
 };
 use evenkeel::file;

@@ -1,7 +1,6 @@
 //! Reads and edits the pod templates of other tools' objects.
 
-use super::{input::Field, items};
-use crate::spark::document::ensure_map;
+use super::{document::ensure_map, input::Field, items};
 use evenkeel_port::template::object;
 use serde_json::{Value, json};
 

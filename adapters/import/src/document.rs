@@ -2,7 +2,7 @@
 
 use evenkeel::template::{FieldPath, path::Step};
 use evenkeel_api::waits::one_line;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use std::{collections::BTreeMap, fmt::Write};
 
 /// The keys that are written first in a map, in this order, because readers look for them first.
@@ -48,42 +48,6 @@ impl Document {
         if let Some(value) = value {
             self.set(at, value, origin);
         }
-    }
-
-    /// Appends a value to the list at a path.
-    pub fn push(&mut self, at: &FieldPath, value: impl Into<Value>, origin: &str) {
-        self.set(&at.then(self.list(at).len()), value, origin);
-    }
-
-    /// Returns the value at a path.
-    pub fn get(&self, at: &FieldPath) -> Option<&Value> {
-        at.0.iter().try_fold(&self.value, |node, step| match step {
-            Step::Key(key) => node.get(key),
-            Step::Index(index) => node.get(index),
-        })
-    }
-
-    /// Returns the list at a path, or an empty slice if there is none.
-    pub fn list(&self, at: &FieldPath) -> &[Value] {
-        let list = self.get(at).and_then(Value::as_array);
-        list.map_or(&[], Vec::as_slice)
-    }
-
-    /// Adds a map to the list at a path, replacing an item with the same `name`.
-    pub fn upsert_named(&mut self, at: &FieldPath, value: Value, origin: &str) {
-        let list = self.list(at);
-        let existing = list.iter().position(|item| item["name"] == value["name"]);
-        let item = at.then(existing.unwrap_or(list.len()));
-        self.set(&item, value, "");
-        if !origin.is_empty() {
-            self.comments.insert(item.then("name"), origin.to_owned());
-        }
-    }
-
-    /// Sets an environment variable of the container at a path.
-    pub fn set_env(&mut self, container: &FieldPath, name: &str, value: &str, origin: &str) {
-        let variable = json!({"name": name, "value": value});
-        self.upsert_named(&container.then("env"), variable, origin);
     }
 
     /// Renders the document as YAML.
