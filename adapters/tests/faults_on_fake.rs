@@ -32,6 +32,8 @@ async fn a_webhook_that_fails_for_an_hour_holds_one_group() {
     let status = fleet.handle.fleet_status().await;
     let message = &status.groups["gpu"].unmet[&Unmet::NotPermitted].says[0].says;
     assert!(message.contains("failed calling webhook"), "{message}");
+    let blocked = status.groups["gpu"].blocked.as_ref().expect("a block");
+    assert!(!blocked.permanent, "an engine should wait: {blocked:?}");
     let name = cluster.world(|world| {
         let name = world.pods().next().expect("one").metadata.name.clone();
         world.delete_as_other_client(&name).expect("it exists");
