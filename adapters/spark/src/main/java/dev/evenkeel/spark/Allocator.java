@@ -8,9 +8,11 @@ import org.apache.spark.SparkException;
 import org.apache.spark.resource.ResourceProfile;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.InvalidSettingException;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.PodAllocator;
+import org.apache.spark.scheduler.cluster.evenkeel.allocator.pods.DecommissionSetup;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Settings;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.MigrationGuards;
 import org.apache.spark.scheduler.cluster.evenkeel.internals.ResizePlugins;
-import org.apache.spark.scheduler.cluster.evenkeel.internals.Rollbacks;
 import org.apache.spark.scheduler.cluster.k8s.ExecutorPodsAllocator;
 import org.apache.spark.scheduler.cluster.k8s.ExecutorPodsSnapshotsStore;
 import org.apache.spark.scheduler.cluster.k8s.KubernetesClusterSchedulerBackend;
@@ -33,6 +35,7 @@ public final class Allocator extends ExecutorPodsAllocator {
 
   /** Null after a hand-over to Spark's allocator. */
   private final PodAllocator evenkeel;
+  private final boolean migratesOnItsOwn;
   /** Thrown by {@link #start}. Spark would wrap an exception of the constructor, and leave its Kubernetes client running. */
   private InvalidSettingException invalidSetting;
 
@@ -40,6 +43,7 @@ public final class Allocator extends ExecutorPodsAllocator {
   public Allocator(SparkConf conf, SecurityManager security, KubernetesExecutorBuilder steps, KubernetesClient client,
       ExecutorPodsSnapshotsStore snapshots, Clock clock) throws InterruptedException {
     super(conf, security, steps, client, snapshots, clock);
+    migratesOnItsOwn = DecommissionSetup.migratesOnItsOwn(conf);
     PodAllocator started = null;
     try {
       started = new PodAllocator(conf, security, steps, client, driverPod());
@@ -72,7 +76,10 @@ public final class Allocator extends ExecutorPodsAllocator {
     if (invalidSetting != null) {
       throw invalidSetting;
     }
-    Rollbacks.install(backend);
+    // After a hand-over, the option still enables Spark's migration.
+    if (new Policies(backend.conf()).decommissions) {
+      MigrationGuards.install(backend, migratesOnItsOwn);
+    }
     if (evenkeel == null) {
       super.start(applicationId, backend);
       ResizePlugins.enable(backend);

@@ -69,6 +69,33 @@ final class LayeringTest {
           + "|totalCoreCount|executorMonitor|driverEndpoint|getExecutorEndpointRef|addToStatusQueue)"
           + "|org/apache/spark/storage/BlockManagerMessages.*";
 
+  /** The parts of Spark that determine what a job computes. */
+  private static final String COMPUTATION =
+      "org/apache/spark/(MapOutputTracker\\w*|ShuffleStatus|rdd/.*|storage/BlockManager(?!Id).*"
+          + "|scheduler/(DAGScheduler|OutputCommitCoordinator|MapStatus|(ShuffleMap|Result)?Stage))\\..*";
+
+  /** The members of those parts that change nothing. */
+  private static final String GETTERS =
+      ".*\\.(get[A-Z]\\w*|is[A-Z]\\w*|containsShuffle|shuffleStatuses|withMapStatuses|location|mapId"
+          + "|id|elementClassTag|barrierJobIdToNumTasksCheckFailures|stageIdToStage|shuffleDep|parents"
+          + "|latestInfo|master|blockStoreClient|blockTransferService|diskBlockManager|migratableResolver"
+          + "|driverEndpoint)|.*\\$GetExecutorEndpointRef\\.<init>";
+
+  /** allocator/test_guards.py checks that no patch of an option runs without the option. */
+  @Test
+  void onlyThePatchesOfOptionsChangeWhatSparkComputes() throws Exception {
+    for (String name : classes("(?!agent/internals/).*")) {
+      Patch patch = load(name.split("\\$")[0]).getAnnotation(Patch.class);
+      if (patch == null || List.of(patch.neededBy()).contains(Patch.Feature.ALLOCATOR)) {
+        assertNoUse(
+            Pattern.quote(name),
+            use ->
+                (use.member.matches(COMPUTATION) && !use.member.matches(GETTERS))
+                    || (patch != null && isIn(use, "internals/(Members|Fields)\\.(set|copyAs)")));
+      }
+    }
+  }
+
   @Test
   void thePlannersUseNeitherSparkNorClocksNorThreads() throws IOException {
     String allowed =

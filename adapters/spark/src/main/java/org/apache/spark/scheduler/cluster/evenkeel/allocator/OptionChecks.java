@@ -24,7 +24,11 @@ final class OptionChecks {
   static final List<String> MEMORY = List.of(CONTEXT, "allocator/actions/MemoryGrowth");
 
   static final List<String> DECOMMISSION =
-      List.of(CONTEXT, "allocator/actions/Decommissioner", "allocator/pods/HookAdmission");
+      List.of(
+          CONTEXT,
+          "allocator/actions/Decommissioner",
+          "allocator/pods/HookAdmission",
+          "internals/MigrationGuards");
   static final List<String> REROUTE = List.of("agent/Agent", "agent/Agents");
   static final List<String> SCALE_IN = List.of("allocator/actions/ScaleIn");
 

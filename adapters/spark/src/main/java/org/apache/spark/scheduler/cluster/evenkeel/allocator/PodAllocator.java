@@ -59,7 +59,6 @@ import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
 import org.apache.spark.scheduler.cluster.evenkeel.internals.Backends;
-import org.apache.spark.scheduler.cluster.evenkeel.internals.MigrationGuards;
 import org.apache.spark.scheduler.cluster.evenkeel.internals.PodWatch;
 import org.apache.spark.scheduler.cluster.evenkeel.internals.ResizePlugins;
 import org.apache.spark.scheduler.cluster.k8s.KubernetesClusterSchedulerBackend;
@@ -106,7 +105,6 @@ public final class PodAllocator {
       Option<Pod> driverPod) throws SparkException, IOException, InterruptedException {
     OptionChecks.validate(conf);
     OptionChecks.apply(conf, OptionChecks.ofRunningSpark()).forEach(LOG::warn);
-    MigrationGuards.install(conf);
     migratesOnItsOwn = DecommissionSetup.migratesOnItsOwn(conf);
     DecommissionSetup.configureDriver(conf);
     ResizePlugins.checkAbsent(conf);

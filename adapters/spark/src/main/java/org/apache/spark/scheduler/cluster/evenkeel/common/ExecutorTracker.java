@@ -23,7 +23,7 @@ import org.apache.spark.scheduler.ExecutorLossReason;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
 import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Groups.Group;
-import org.apache.spark.scheduler.cluster.evenkeel.internals.BlockManagers;
+import org.apache.spark.scheduler.cluster.evenkeel.internals.BlockManagerEndpoints;
 import org.apache.spark.scheduler.cluster.evenkeel.internals.DecommissionReasons;
 import org.slf4j.Logger;
 import scala.Option;
@@ -331,8 +331,8 @@ public final class ExecutorTracker {
     if (scheduler.sc().isStopped() || isRegistered(id)) {
       return;
     }
-    new BlockManagers(scheduler.sc())
-        .ifRegistered(id, endpoint -> remove.accept(id, new ExecutorExited(-1, false, "Evenkeel: " + lossDescription(id))));
+    BlockManagerEndpoints.lookUp(scheduler.sc(), id,
+        found -> found.ifPresent(endpoint -> remove.accept(id, new ExecutorExited(-1, false, "Evenkeel: " + lossDescription(id)))));
   }
 
   private void forget(String id) {

@@ -53,8 +53,7 @@ public final class Settings {
               + "`false`, no code of Evenkeel runs in the executors, and an executor that leaves waits for the tasks that may read from it."),
       new Setting(Topic.SPOT, "decommission.moveObjects", "`false`",
           "If `true`, you assert that `spark.serializer` preserves every object that the application caches, so "
-              + "[blocks of JVM objects](spark-scale-in.md#which-blocks-can-move) move like any other. It also applies to Spark's own "
-              + "decommissioning."),
+              + "[blocks of JVM objects](spark-scale-in.md#which-blocks-can-move) move like any other."),
       new Setting(Topic.SPOT, "fallback.node.selector.", "none",
           "Selects the [fallback nodes](../spark/spot.md#fall-back-to-on-demand-nodes), which executors use when their preferred "
               + "nodes are unavailable. The setting gives the node label `LABEL` this value in the node selector. The value `-` removes "

@@ -10,6 +10,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.stream.Collectors;
 import org.apache.spark.ShuffleStatus;
 import org.apache.spark.scheduler.MapStatus;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Lineage;
 import org.apache.spark.storage.BlockManagerId;
 import scala.Function1;
 import scala.Option;
@@ -21,8 +22,10 @@ import scala.Option;
  * another executor. That is right only for an output that was lost with its executor. The discarded
  * ones must stay in the array, because Spark compares their checksums with those of the next
  * attempt.
+ *
+ * <p>This class also reports the shuffle's moves, changes and rollbacks to the {@link Lineage}.
  */
-@Patch(neededBy = Patch.Feature.MIGRATION)
+@Patch(neededBy = Patch.Feature.DECOMMISSION)
 final class GuardedShuffleStatus extends ShuffleStatus {
   private static final Field LOCK = Members.field(ShuffleStatus.class, "writeLock");
 
@@ -40,8 +43,12 @@ final class GuardedShuffleStatus extends ShuffleStatus {
     void onIgnored(int shuffle, long mapId);
   }
 
+  Lineage.Data data;
+
   private int shuffle;
   private Listener listener;
+  private Lineage lineage;
+  private volatile int rollbacks;
 
   /** Spark's own lock, so that no migration comes between a removal and its record. */
   private Lock lock;
@@ -63,14 +70,54 @@ final class GuardedShuffleStatus extends ShuffleStatus {
   }
 
   /** Takes over the state of {@code original}, which must not be used afterward. */
-  static ShuffleStatus replace(int shuffle, ShuffleStatus original, Listener listener) {
+  static ShuffleStatus replace(
+      int shuffle, ShuffleStatus original, Listener listener, Lineage lineage) {
     GuardedShuffleStatus guarded = Members.copyAs(GuardedShuffleStatus.class, original);
     guarded.lock = (Lock) Members.get(LOCK, original);
     guarded.shuffle = shuffle;
     guarded.listener = listener;
     guarded.discardedIds = Set.of();
     guarded.unpublishedSources = new HashSet<>();
+    guarded.lineage = lineage;
+    guarded.data = new Lineage.Data(shuffle);
+    Checksums.onMismatch(guarded, guarded::onChanged);
     return guarded;
+  }
+
+  /** Returns how often Spark has discarded all outputs. */
+  int rollbacks() {
+    return rollbacks;
+  }
+
+  /** Call this before Spark registers an output of the partition that has other rows. */
+  void onChanged(int partition) {
+    MapStatus[] outputs = mapStatuses();
+    lineage.onChanged(
+        data, outputs[partition] != null && numAvailableMapOutputs() == outputs.length);
+  }
+
+  /**
+   * Call this when Spark starts to compute the missing outputs. If all are missing, the new ones
+   * don't depend on the earlier inputs, provided that no lost output returns.
+   */
+  void forgetIfEmpty() {
+    lock.lock();
+    try {
+      if (numAvailableMapOutputs() == 0) {
+        forgetRemovedOutputs();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void forgetRemovedOutputs() {
+    discardedIds =
+        Arrays.stream(mapStatusesDeleted())
+            .filter(Objects::nonNull)
+            .map(MapStatus::mapId)
+            .collect(Collectors.toSet());
+    lineage.clear(data);
   }
 
   @Override
@@ -106,11 +153,8 @@ final class GuardedShuffleStatus extends ShuffleStatus {
         publishMoves();
       }
       if (!isRemovingLostOutputs) {
-        discardedIds =
-            Arrays.stream(mapStatusesDeleted())
-                .filter(Objects::nonNull)
-                .map(MapStatus::mapId)
-                .collect(Collectors.toSet());
+        rollbacks++;
+        forgetRemovedOutputs();
         if (!discardedIds.isEmpty()) {
           listener.onDiscarded();
         }
@@ -127,6 +171,7 @@ final class GuardedShuffleStatus extends ShuffleStatus {
       if (discardedIds.contains(mapId)) {
         listener.onIgnored(shuffle, mapId);
       } else {
+        lineage.onMoved(data);
         int available = numAvailableMapOutputs();
         Option<MapStatus> output = getMapStatus(mapId);
         if (output.isDefined()) {

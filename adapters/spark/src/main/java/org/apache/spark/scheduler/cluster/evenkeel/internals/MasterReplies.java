@@ -17,7 +17,7 @@ import scala.runtime.AbstractPartialFunction;
 import scala.runtime.BoxedUnit;
 
 /** Changes the replies of the driver's block manager master, which also serves the executors. */
-@Patch(neededBy = Patch.Feature.MIGRATION)
+@Patch(neededBy = Patch.Feature.DECOMMISSION)
 final class MasterReplies {
   private static final Field DISPATCHER =
       Members.field(Members.type("org.apache.spark.rpc.netty.NettyRpcEnv"), "dispatcher");
@@ -29,6 +29,11 @@ final class MasterReplies {
   /** Runs on the master's only thread, so it must not block. */
   interface Filter {
     void onReply(Object request, Object reply, Consumer<Object> send);
+
+    default Filter andThen(Filter next) {
+      return (request, reply, send) ->
+          onReply(request, reply, filtered -> next.onReply(request, filtered, send));
+    }
   }
 
   private MasterReplies() {}

@@ -1,22 +1,25 @@
 package org.apache.spark.scheduler.cluster.evenkeel.internals;
 
+import java.util.function.IntConsumer;
 import org.apache.spark.MapOutputTrackerMaster;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
-import org.apache.spark.SparkContext$;
-import org.apache.spark.SparkEnv;
 import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Lineage;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Policies;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
 import org.apache.spark.storage.BlockManagerMaster;
+import org.apache.spark.storage.BlockManagerMessages.GetReplicateInfoForRDDBlocks;
+import org.apache.spark.storage.BlockManagerMessages.ReplicateBlock;
+import org.apache.spark.storage.RDDBlockId;
 import org.slf4j.Logger;
-import scala.Option;
 
 /**
- * Ensures that no block migration changes data, or brings back data that Spark has discarded. This
- * applies to the allocator, also after a hand-over, and to the masters.
+ * Installs the guards of the options that move blocks. A guard may withhold a move, or fail a job.
+ * It never discards data that Spark would keep, and never blocks the DAG scheduler's thread.
  */
-@Patch(neededBy = Patch.Feature.MIGRATION)
+@Patch(neededBy = Patch.Feature.DECOMMISSION)
 public final class MigrationGuards {
   private static final Logger LOG = Loggers.of(MigrationGuards.class);
   private static final String MIGRATION = "spark.storage.decommission.enabled";
@@ -32,27 +35,17 @@ public final class MigrationGuards {
   private MigrationGuards() {}
 
   /**
-   * Installs the guards if blocks may migrate, and turns off each migration that they can't make
-   * safe. Call this before any other code acts on the settings for decommissioning.
+   * Installs the guards, and turns off each migration that they can't make safe. Call this before
+   * the first executor starts. If the application {@code migratesOnItsOwn}, Spark would move its
+   * cached objects without the option too, so they are not withheld.
    */
-  public static void install(SparkConf conf) {
-    install(
-        conf,
-        () -> {
-          SparkEnv env = SparkEnv.get();
-          RollbackGuard.install((MapOutputTrackerMaster) env.mapOutputTracker());
-          if (!new Policies(conf).movesObjects) {
-            ObjectGuard.install(env.rpcEnv());
-          }
-          BlockManagerMaster master = env.blockManager().master();
-          master.driverEndpoint_$eq(
-              new UnpersistGuard(conf, master.driverEndpoint(), MigrationGuards::isAnyLeaving));
-        });
+  public static void install(CoarseGrainedSchedulerBackend backend, boolean migratesOnItsOwn) {
+    boolean withholdsObjects = !migratesOnItsOwn && !new Policies(backend.conf()).movesObjects;
+    install(backend.conf(), () -> connect(backend, withholdsObjects));
   }
 
   static void install(SparkConf conf, Installer installer) {
-    boolean decommissions = new Policies(conf).decommissions;
-    if (!conf.getBoolean(MIGRATION, decommissions)) {
+    if (!conf.getBoolean(MIGRATION, true)) {
       return;
     }
     try {
@@ -75,12 +68,39 @@ public final class MigrationGuards {
     }
   }
 
-  private static boolean isAnyLeaving() {
-    Option<SparkContext> sc = SparkContext$.MODULE$.getActive();
-    if (sc.isEmpty()) {
-      return false;
-    }
-    var backend = (CoarseGrainedSchedulerBackend) sc.get().schedulerBackend();
+  private static void connect(CoarseGrainedSchedulerBackend backend, boolean withholdsObjects) {
+    SparkContext sc = Backends.scheduler(backend).sc();
+    Lineage lineage = new Lineage();
+    RollbackGuard.install((MapOutputTrackerMaster) sc.env().mapOutputTracker(), lineage);
+    StageInputs inputs = new StageInputs(sc, lineage);
+    BlockManagerMaster master = sc.env().blockManager().master();
+    UnpersistGuard unpersists =
+        new UnpersistGuard(
+            sc.conf(), master.driverEndpoint(), () -> isAnyLeaving(backend), inputs::onUnpersisted);
+    master.driverEndpoint_$eq(unpersists);
+    IntConsumer onMoved = inputs::onMoved;
+    MasterReplies.Filter moves = reportMoves(onMoved.andThen(unpersists::onMoved));
+    MasterReplies.install(
+        sc.env().rpcEnv(),
+        endpoint -> withholdsObjects ? new ObjectGuard(endpoint).andThen(moves) : moves);
+    StageEvents.install(
+        sc.dagScheduler(),
+        new ResultGuard(sc.dagScheduler(), lineage, inputs, unpersists::isBeingRemoved));
+  }
+
+  /** Reports the RDD of each cached block that the master tells a leaving executor to send. */
+  private static MasterReplies.Filter reportMoves(IntConsumer listener) {
+    return (request, reply, send) -> {
+      if (request instanceof GetReplicateInfoForRDDBlocks) {
+        for (Object block : Scala.toList((scala.collection.Iterable<?>) reply)) {
+          listener.accept(((RDDBlockId) ((ReplicateBlock) block).blockId()).rddId());
+        }
+      }
+      send.accept(reply);
+    };
+  }
+
+  private static boolean isAnyLeaving(CoarseGrainedSchedulerBackend backend) {
     synchronized (backend) {
       return !backend.executorsPendingDecommission().isEmpty();
     }

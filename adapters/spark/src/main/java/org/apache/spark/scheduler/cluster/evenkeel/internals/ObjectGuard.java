@@ -8,7 +8,6 @@ import java.util.function.Consumer;
 import org.apache.spark.SparkContext;
 import org.apache.spark.SparkContext$;
 import org.apache.spark.rdd.RDD;
-import org.apache.spark.rpc.RpcEnv;
 import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
 import org.apache.spark.scheduler.cluster.evenkeel.common.CachedObjects;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Scala;
@@ -30,7 +29,7 @@ import scala.Option;
  * not migrate them, and a task on another executor computes them again instead of fetching them.
  * Executors ask the driver in both cases, so the guard needs no agent.
  */
-@Patch(neededBy = Patch.Feature.MIGRATION)
+@Patch(neededBy = Patch.Feature.DECOMMISSION)
 final class ObjectGuard implements MasterReplies.Filter {
   private static final Field MANAGERS =
       Members.field(BlockManagerMasterEndpoint.class, "blockManagerInfo");
@@ -45,13 +44,9 @@ final class ObjectGuard implements MasterReplies.Filter {
   private final Executor lookups = ThreadUtils.newDaemonCachedThreadPool("evenkeel-objects", 1, 60);
 
   @SuppressWarnings("unchecked")
-  private ObjectGuard(BlockManagerMasterEndpoint master) {
+  ObjectGuard(BlockManagerMasterEndpoint master) {
     managers =
         (scala.collection.Map<BlockManagerId, BlockManagerInfo>) Members.get(MANAGERS, master);
-  }
-
-  static void install(RpcEnv driver) {
-    MasterReplies.install(driver, ObjectGuard::new);
   }
 
   @Override

@@ -15,10 +15,11 @@ import java.lang.annotation.Target;
 public @interface Patch {
   /** The parts of the plugin that can need a patch. */
   enum Feature {
-    /** The allocator in any configuration. */
+    /**
+     * The allocator in any configuration. Such a patch changes nothing in the DAG scheduler, the
+     * map output tracker or a block manager.
+     */
     ALLOCATOR,
-    /** Any migration of blocks, including Spark's own. */
-    MIGRATION,
     DECOMMISSION,
     REROUTE,
     SCALE_IN,

@@ -7,6 +7,7 @@ import java.util.function.BiFunction;
 import org.apache.spark.MapOutputTrackerMaster;
 import org.apache.spark.ShuffleStatus;
 import org.apache.spark.scheduler.MapStatus;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Lineage;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Loggers;
 import org.apache.spark.storage.BlockManagerId;
 import org.slf4j.Logger;
@@ -20,7 +21,7 @@ import scala.collection.concurrent.Map;
  * <p>Every supported Spark rolls back barrier stages and indeterminate RDDs. From 4.1, it can also
  * roll back the successors of a stage whose checksums have changed.
  */
-@Patch(neededBy = Patch.Feature.MIGRATION)
+@Patch(neededBy = Patch.Feature.DECOMMISSION)
 final class RollbackGuard implements GuardedShuffleStatus.Listener {
   private static final Logger LOG = Loggers.of(RollbackGuard.class);
   private static final Field SHUFFLES =
@@ -30,15 +31,17 @@ final class RollbackGuard implements GuardedShuffleStatus.Listener {
   private static final int PROBE = -1;
 
   private final MapOutputTrackerMaster tracker;
+  private final Lineage lineage;
 
-  private RollbackGuard(MapOutputTrackerMaster tracker) {
+  private RollbackGuard(MapOutputTrackerMaster tracker, Lineage lineage) {
     this.tracker = tracker;
+    this.lineage = lineage;
   }
 
   /** Call this before the first job. If it throws, the tracker works as before. */
   @SuppressWarnings("deprecation") // Only this converter exists in both Scala 2.12 and 2.13.
-  static void install(MapOutputTrackerMaster tracker) {
-    RollbackGuard guard = new RollbackGuard(tracker);
+  static void install(MapOutputTrackerMaster tracker, Lineage lineage) {
+    RollbackGuard guard = new RollbackGuard(tracker, lineage);
     Map<Object, ShuffleStatus> original = tracker.shuffleStatuses();
     Members.set(
         SHUFFLES,
@@ -87,7 +90,7 @@ final class RollbackGuard implements GuardedShuffleStatus.Listener {
   public void onIgnored(int shuffle, long mapId) {
     if (shuffle != PROBE) {
       LOG.info(
-          "Ignoring the migrated map output {} of shuffle {}, which Spark has rolled back",
+          "Ignoring the migrated map output {} of shuffle {}, which Spark computes again",
           mapId,
           shuffle);
     }
@@ -113,7 +116,7 @@ final class RollbackGuard implements GuardedShuffleStatus.Listener {
     private ShuffleStatus guard(Object shuffle, ShuffleStatus status) {
       return status == null || status instanceof GuardedShuffleStatus
           ? status
-          : GuardedShuffleStatus.replace((Integer) shuffle, status, RollbackGuard.this);
+          : GuardedShuffleStatus.replace((Integer) shuffle, status, RollbackGuard.this, lineage);
     }
   }
 }

@@ -17,7 +17,7 @@ import scala.Option;
  * Describes the stage of a task set. Some of the methods that this needs have different types in
  * Scala 2.12 and 2.13, or exist only in newer versions of Spark.
  */
-@Patch(neededBy = {Patch.Feature.DECOMMISSION, Patch.Feature.MAX_MEMORY})
+@Patch(neededBy = {Patch.Feature.ALLOCATOR, Patch.Feature.DECOMMISSION, Patch.Feature.MAX_MEMORY})
 public final class Stages {
   private static final Method RDDS = Members.method(StageInfo.class, "rddInfos");
   private static final Optional<Method> IS_PIPELINED =

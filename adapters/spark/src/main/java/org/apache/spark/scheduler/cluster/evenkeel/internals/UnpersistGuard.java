@@ -1,17 +1,18 @@
 package org.apache.spark.scheduler.cluster.evenkeel.internals;
 
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
+import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 import org.apache.spark.SparkConf;
 import org.apache.spark.rpc.RpcEndpointRef;
 import org.apache.spark.rpc.RpcTimeout;
-import org.apache.spark.storage.BlockId;
-import org.apache.spark.storage.BlockManagerMessages.GetLocationsMultipleBlockIds;
 import org.apache.spark.storage.BlockManagerMessages.RemoveRdd;
-import org.apache.spark.storage.RDDBlockId;
 import org.apache.spark.util.ThreadUtils;
+import scala.concurrent.ExecutionContext;
 import scala.concurrent.Future;
 import scala.reflect.ClassTag;
 
@@ -21,55 +22,73 @@ import scala.reflect.ClassTag;
  * the RDD again, its tasks would read the old content.
  *
  * <p>The sender locks a block during its upload, and so confirms the removal only after the block
- * has arrived. This class then removes the RDD a second time.
+ * has arrived. This class then removes the RDD a second time. Only a blocking {@code unpersist}
+ * waits for that, and the {@link ResultGuard} fails a job that caches the RDD in the meantime.
  */
 @SuppressWarnings("serial") // The reference never leaves the driver.
-@Patch(neededBy = Patch.Feature.MIGRATION)
+@Patch(neededBy = Patch.Feature.DECOMMISSION)
 final class UnpersistGuard extends ForwardingEndpointRef {
+  private static final ExecutionContext SAME_THREAD = ThreadUtils.sameThread();
+
   private final BooleanSupplier isMigrating;
+  private final IntConsumer onUnpersisted;
 
-  /** The unfinished removals by RDD id. Each request of a removal has Spark's RPC timeout. */
-  private final Map<Integer, CompletableFuture<Void>> removals = new ConcurrentHashMap<>();
+  /** The RDDs of which a leaving executor has been told to send a block. */
+  private final Set<Integer> moved = ConcurrentHashMap.newKeySet();
 
-  UnpersistGuard(SparkConf conf, RpcEndpointRef endpoint, BooleanSupplier isMigrating) {
+  /** The RDD of each unfinished removal. Each request of a removal has Spark's RPC timeout. */
+  private final Queue<Integer> removals = new ConcurrentLinkedQueue<>();
+
+  UnpersistGuard(
+      SparkConf conf,
+      RpcEndpointRef endpoint,
+      BooleanSupplier isMigrating,
+      IntConsumer onUnpersisted) {
     super(conf, endpoint);
     this.isMigrating = isMigrating;
+    this.onUnpersisted = onUnpersisted;
   }
 
+  /** Call this on the master's thread, so that it precedes the reply to a later removal. */
+  void onMoved(int rdd) {
+    moved.add(rdd);
+  }
+
+  boolean isBeingRemoved(int rdd) {
+    return removals.contains(rdd);
+  }
+
+  /** The master replies to a removal with another future, which waits for the executors. */
   @Override
+  @SuppressWarnings("unchecked")
   public <T> Future<T> ask(Object message, RpcTimeout timeout, ClassTag<T> type) {
-    if (message instanceof GetLocationsMultipleBlockIds) {
-      awaitRemovals(((GetLocationsMultipleBlockIds) message).blockIds());
+    if (!(message instanceof RemoveRdd)) {
+      return endpoint.ask(message, timeout, type);
     }
-    Future<T> reply = endpoint.ask(message, timeout, type);
-    if (message instanceof RemoveRdd && isMigrating.getAsBoolean()) {
-      int rdd = ((RemoveRdd) message).rddId();
-      CompletableFuture<Void> repeated =
-          confirmation(reply)
-              .thenCompose(done -> confirmation(endpoint.ask(message, timeout, type)));
-      CompletableFuture<Void> all = removals.merge(rdd, repeated, CompletableFuture::allOf);
-      all.whenComplete((done, error) -> removals.remove(rdd, all));
-    }
-    return reply;
+    int rdd = ((RemoveRdd) message).rddId();
+    onUnpersisted.accept(rdd);
+    boolean wasMigrating = isMigrating.getAsBoolean();
+    Supplier<Future<T>> request = () -> endpoint.ask(message, timeout, type);
+    return request
+        .get()
+        .map(
+            first ->
+                moved.remove(rdd) && wasMigrating
+                    ? (T) repeat(rdd, (Future<?>) first, request)
+                    : first,
+            SAME_THREAD);
   }
 
-  /** The scheduler looks up a persisted RDD's blocks before it starts a task that uses them. */
-  private void awaitRemovals(BlockId[] blocks) {
-    for (BlockId block : blocks) {
-      CompletableFuture<Void> removal =
-          block instanceof RDDBlockId ? removals.get(((RDDBlockId) block).rddId()) : null;
-      if (removal != null) {
-        removal.exceptionally(error -> null).join();
-      }
-    }
-  }
-
-  /** The endpoint replies with another future, which ends when the executors have replied. */
-  private static CompletableFuture<Void> confirmation(Future<?> reply) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    reply
-        .flatMap(executors -> (Future<?>) executors, ThreadUtils.sameThread())
-        .onComplete(result -> done.complete(null), ThreadUtils.sameThread());
-    return done;
+  private <T> Future<?> repeat(int rdd, Future<?> first, Supplier<Future<T>> request) {
+    removals.add(rdd);
+    return first
+        .transformWith(outcome -> request.get(), SAME_THREAD)
+        .flatMap(second -> (Future<?>) second, SAME_THREAD)
+        .transform(
+            outcome -> {
+              removals.remove(rdd);
+              return outcome;
+            },
+            SAME_THREAD);
   }
 }

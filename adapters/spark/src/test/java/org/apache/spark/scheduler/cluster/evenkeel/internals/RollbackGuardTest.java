@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.reflect.Proxy;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.spark.MapOutputTrackerMaster;
@@ -15,6 +16,7 @@ import org.apache.spark.SparkConf;
 import org.apache.spark.broadcast.Broadcast;
 import org.apache.spark.broadcast.BroadcastManager;
 import org.apache.spark.scheduler.MapStatus;
+import org.apache.spark.scheduler.cluster.evenkeel.common.Lineage;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Timer;
 import org.apache.spark.storage.BlockManagerId;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,11 +36,12 @@ final class RollbackGuardTest {
   private final LocationBroadcasts broadcasts =
       new LocationBroadcasts(conf, new CountingBroadcasts(), new Timer("test", () -> false), true);
   private final MapOutputTrackerMaster tracker = new MapOutputTrackerMaster(conf, broadcasts, true);
+  private final Lineage lineage = new Lineage();
   private int destroyedBroadcasts;
 
   @BeforeEach
   void install() {
-    RollbackGuard.install(tracker);
+    RollbackGuard.install(tracker, lineage);
     assertTrue(tracker.shuffleStatuses().isEmpty());
     tracker.registerShuffle(SHUFFLE, 1, 1);
   }
@@ -72,6 +75,34 @@ final class RollbackGuardTest {
     register(9);
     tracker.unregisterMapOutput(SHUFFLE, 0, SOURCE);
     assertTrue(migrate(9));
+  }
+
+  @Test
+  void aLostOutputDoesNotReturnOnceTheWholeShuffleIsComputedAgain() throws Exception {
+    register(7);
+    status().forgetIfEmpty();
+    tracker.removeOutputsOnExecutor("1");
+    assertTrue(migrate(7));
+    tracker.removeOutputsOnExecutor("2");
+    status().forgetIfEmpty();
+    assertFalse(migrate(7));
+    assertEquals(0, status().rollbacks());
+  }
+
+  @Test
+  void aChangeCountsAfterAMove() throws Exception {
+    register(7);
+    Lineage.Data reader = new Lineage.Data();
+    lineage.add(reader, Set.of(lineage.read(status().data)));
+    status().onChanged(0);
+    assertTrue(lineage.findConflict(reader, Set.of(lineage.read(status().data))).isEmpty());
+    migrate(7);
+    status().onChanged(0);
+    assertTrue(lineage.findConflict(reader, Set.of(lineage.read(status().data))).isPresent());
+  }
+
+  private GuardedShuffleStatus status() {
+    return (GuardedShuffleStatus) tracker.shuffleStatuses().apply(SHUFFLE);
   }
 
   @Test

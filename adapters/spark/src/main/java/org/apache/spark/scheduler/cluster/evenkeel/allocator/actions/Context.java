@@ -69,6 +69,7 @@ public final class Context {
     BlockReader blocks =
         new BlockReader(
             scheduler.sc(),
+            options.migratesOnItsOwn,
             agents.checks,
             tasks::reducersOf,
             holdings -> addLimits(holdings, diskLimits));

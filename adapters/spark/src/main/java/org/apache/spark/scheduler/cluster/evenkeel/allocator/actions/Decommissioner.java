@@ -160,7 +160,7 @@ public final class Decommissioner implements TaskResults.Handler {
     }
     if (!view.disruptions.isEmpty()) {
       markAbortable(executors, abortable::isCheckpoint, it -> it.isCheckpointing = true);
-      if (!context.options.movesObjects) {
+      if (!context.options.movesObjects && !context.options.migratesOnItsOwn) {
         markAbortable(
             executors, abortable::isCheckpointOfObjects, it -> it.isCheckpointImmovable = true);
       }

@@ -37,7 +37,7 @@ public final class ExecutorSizes {
     boolean isBusy;
     /** Whether the executor may have map outputs or cached blocks. */
     boolean holdsData;
-    /** Whether it holds data that can neither move nor be computed again. */
+    /** Whether it holds data that its replacement would lose for good, or could change. */
     boolean isPinned;
     /** Whether tasks that ran out of memory avoid the executor, because they could kill it, and Spark cannot recompute its blocks. */
     boolean isSpared;

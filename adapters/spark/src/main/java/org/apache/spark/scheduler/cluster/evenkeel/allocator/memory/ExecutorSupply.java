@@ -192,7 +192,7 @@ final class ExecutorSupply {
       // The scan may lack the blocks of a task that ended after it began.
       executor.isBusy =
           current != null && (current.isBusy || current.workedAtMs > view.blocks.startedAtMs);
-      executor.isPinned = view.blocks.of(executor.id).hasImmovableCheckpoint;
+      executor.isPinned = view.blocks.of(executor.id).isPinned;
       executor.holdsData =
           executor.isBusy
               || !view.blocks.of(executor.id).data().isEmpty()

@@ -32,6 +32,7 @@ import org.apache.spark.storage.StorageStatus;
 public final class BlockReader {
   private final SparkContext sc;
   private final BlockSettings settings;
+  private final boolean migratesOnItsOwn;
   private final BlockChecks checks;
   private final OutputSizes sizes =
       new OutputSizes(this::outputIds, () -> tracker().shuffleStatuses().size());
@@ -47,11 +48,13 @@ public final class BlockReader {
 
   public BlockReader(
       SparkContext sc,
+      boolean migratesOnItsOwn,
       BlockChecks checks,
       Function<Integer, Integer> reducers,
       Consumer<Map<String, Holding.Builder>> limits) {
     this.sc = sc;
     this.settings = new BlockSettings(sc.conf(), ShuffleSupport.of(sc.env()));
+    this.migratesOnItsOwn = migratesOnItsOwn;
     this.checks = checks;
     this.reducers = reducers;
     this.limits = limits;
@@ -61,7 +64,11 @@ public final class BlockReader {
   BlockScan scan(Set<String> leaving, long nowMs) {
     Map<String, Holding.Builder> holdings = new HashMap<>();
     Mobility mobility =
-        new Mobility(settings, sc.shuffleDriverComponents().supportsReliableStorage(), checks);
+        new Mobility(
+            settings,
+            sc.shuffleDriverComponents().supportsReliableStorage(),
+            migratesOnItsOwn,
+            checks);
     addCachedBlocks(holdings, leaving, mobility);
     watched.keySet().retainAll(leaving);
     leaving.forEach(id -> watched.putIfAbsent(id, new HashSet<>()));

@@ -43,6 +43,9 @@ final class Mobility {
    */
   private final boolean isStorageReliable;
 
+  /** Whether the application has enabled Spark's migration, which takes objects along. */
+  private final boolean migratesOnItsOwn;
+
   /** The blocks whose verdicts are still needed. */
   private final Set<String> checked = new HashSet<>();
 
@@ -51,9 +54,14 @@ final class Mobility {
 
   private int shuffle = -1;
 
-  Mobility(BlockSettings settings, boolean isStorageReliable, BlockChecks checks) {
+  Mobility(
+      BlockSettings settings,
+      boolean isStorageReliable,
+      boolean migratesOnItsOwn,
+      BlockChecks checks) {
     this.settings = settings;
     this.isStorageReliable = isStorageReliable;
+    this.migratesOnItsOwn = migratesOnItsOwn;
     this.checks = checks;
   }
 
@@ -65,8 +73,9 @@ final class Mobility {
     boolean isCheckpoint = rdd != null && rdd.isLocallyCheckpointed();
     boolean hasObjects = CachedObjects.areIn(status, rdd);
     boolean stays = hasObjects && !settings.movesObjects;
-    holding.objectBlocks += stays ? 1 : 0;
-    holding.hasImmovableCheckpoint |= stays && isCheckpoint;
+    boolean isWithheld = stays && !migratesOnItsOwn;
+    holding.objectBlocks += isWithheld ? 1 : 0;
+    holding.isPinned |= stays && (isCheckpoint || !isWithheld);
     if (isCheckpoint) {
       // A task that misses a block while it moves computes the block again, which a local
       // checkpoint doesn't allow.
@@ -104,7 +113,7 @@ final class Mobility {
     } else if (settings.requiresRegistration || hasObjects) {
       check(block, holding, () -> "a block of RDD " + block.rddId());
     }
-    return !stays || isCheckpoint;
+    return !isWithheld || isCheckpoint;
   }
 
   /** Returns whether a migration would try to move this output. Add one shuffle after another. */

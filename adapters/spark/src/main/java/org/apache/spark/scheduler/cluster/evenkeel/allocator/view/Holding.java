@@ -59,8 +59,8 @@ public final class Holding {
    */
   public final int objectBlocks;
 
-  /** Whether one of those belongs to a local checkpoint. */
-  public final boolean hasImmovableCheckpoint;
+  /** Whether its removal would lose a local checkpoint of objects, or serialize cached objects. */
+  public final boolean isPinned;
 
   /** Why one of its blocks must not move, or can't. It is null if no such block is known. */
   public final Obstacle obstacle;
@@ -100,7 +100,7 @@ public final class Holding {
     public Set<Integer> rdds = new HashSet<>();
     public boolean hasCheckpoint;
     public int objectBlocks;
-    public boolean hasImmovableCheckpoint;
+    public boolean isPinned;
     public Obstacle obstacle;
     public List<String> unchecked = new ArrayList<>();
     public int outputs;
@@ -130,7 +130,7 @@ public final class Holding {
     rdds = Set.copyOf(builder.rdds);
     hasCheckpoint = builder.hasCheckpoint;
     objectBlocks = builder.objectBlocks;
-    hasImmovableCheckpoint = builder.hasImmovableCheckpoint;
+    isPinned = builder.isPinned;
     obstacle = builder.obstacle;
     unchecked = List.copyOf(builder.unchecked);
     outputs = builder.outputs;
@@ -158,7 +158,7 @@ public final class Holding {
     builder.rdds = rdds;
     builder.hasCheckpoint = hasCheckpoint;
     builder.objectBlocks = objectBlocks;
-    builder.hasImmovableCheckpoint = hasImmovableCheckpoint;
+    builder.isPinned = isPinned;
     builder.obstacle = obstacle;
     builder.unchecked = unchecked;
     builder.outputs = outputs;

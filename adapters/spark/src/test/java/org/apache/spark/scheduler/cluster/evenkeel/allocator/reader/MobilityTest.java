@@ -26,11 +26,14 @@ final class MobilityTest {
   private SparkConf conf = conf();
   private ShuffleSupport shuffles = ShuffleSupport.LOCAL;
   private boolean isStorageReliable;
+  private boolean migratesOnItsOwn;
   private StorageLevel cached;
 
   /** Scans an executor with two outputs of one shuffle, and perhaps with a cached block. */
   private Holding scan() {
-    Mobility mobility = new Mobility(new BlockSettings(conf, shuffles), isStorageReliable, checks);
+    Mobility mobility =
+        new Mobility(
+            new BlockSettings(conf, shuffles), isStorageReliable, migratesOnItsOwn, checks);
     Holding.Builder holding = new Holding.Builder();
     if (cached != null) {
       mobility.addCached(new RDDBlockId(7, 0), new BlockStatus(cached, 100, 0), null, holding);
@@ -63,6 +66,17 @@ final class MobilityTest {
     assertEquals(1, holding.objectBlocks);
     assertEquals(List.of(), holding.unchecked);
     assertContains(Policies.MOVE_OBJECTS, holding.obstacle.remedy);
+  }
+
+  @Test
+  void objectsThatSparksOwnMigrationWouldMoveKeepTheirExecutor() {
+    cached = StorageLevel.MEMORY_AND_DISK();
+    assertFalse(scan().isPinned);
+    migratesOnItsOwn = true;
+    Holding holding = scan();
+    assertEquals(0, holding.objectBlocks);
+    assertTrue(holding.isPinned);
+    assertFalse(holding.isMovable());
   }
 
   private void cacheMovableObjects() {
