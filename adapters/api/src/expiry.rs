@@ -6,9 +6,9 @@
 //! garbage collector deletes the rest. A failed Job cannot be revived, but one write moves the
 //! anchor to a new one.
 //!
-//! These functions keep no state and read no clock. Each starts from what [`Objects`] returns, so it
-//! can be canceled at any request and repeated. Every write of an existing object is conditional on
-//! its revision, which also stops the delayed requests of an earlier driver.
+//! These functions read no clock. Each starts from what [`Objects`] returns, so it can be canceled at
+//! any request and repeated. Every write of an existing object is conditional on its revision, which
+//! also stops the delayed requests of an earlier driver.
 
 use crate::pod::OwnerReference;
 use evenkeel_core::input::Failure;
@@ -23,7 +23,10 @@ pub const DEADLINE: Duration = Duration::from_secs(120);
 pub const TIME_TO_LIVE: Duration = Duration::from_secs(480);
 /// The deadline is extended once it is this close.
 const EXTEND_WITHIN: Duration = Duration::from_secs(90);
-/// A timer that cannot be replaced is abandoned once its deletion is this close.
+/// A timer is abandoned after this many consecutive renewals have failed or were canceled.
+const MAX_FAILURES: u8 = 3;
+/// A timer whose deletion is this close is abandoned at once, because it might not outlast
+/// [`MAX_FAILURES`] renewals.
 const ABANDON_WITHIN: Duration = Duration::from_secs(180);
 
 /// Why the executors' lifetime could not be set.
@@ -138,19 +141,55 @@ pub struct Renewed {
     pub problem: Option<LifetimeError>,
 }
 
+/// What a driver remembers between the calls of [`renew`].
+#[derive(Debug, Default)]
+pub struct RenewalState {
+    /// The number of consecutive calls that have read the anchor, and then failed or were canceled.
+    failures: u8,
+    /// A timer that no longer owns the anchor. Deleting it may make room in a quota.
+    abandoned: Option<OwnerReference>,
+}
+
 /// Gives the anchor a timer that runs for a while longer, creating both if necessary. `pod` is the
 /// driver's pod. `takes_over` is set for the first call after the driver has acquired the lease.
 ///
+/// If that keeps failing, the anchor is detached from its timer, because a live driver's executors
+/// must not expire. The call that does so sends no request for a Job, since any of them may hang.
+///
 /// # Errors
-/// Fails with `Refused` only if the anchor had no timer, and cannot get one.
+/// Fails with `Refused` only if the anchor cannot be written, or had no timer and cannot get one.
 pub async fn renew(
     objects: &impl Objects,
+    state: &mut RenewalState,
     pod: Option<&OwnerReference>,
     takes_over: bool,
 ) -> Result<Renewed> {
     let anchor = objects.anchor().await?;
-    let Some((anchor, old)) = anchor.as_ref().and_then(|it| Some((it, it.timer()?))) else {
-        return attach_new_timer(objects, anchor.as_ref(), pod).await;
+    if state.failures >= MAX_FAILURES {
+        // The next call tries a timer again, even if this write fails.
+        state.failures = MAX_FAILURES - 1;
+        let anchor = detach(objects, state, anchor.as_ref(), pod).await?;
+        return Ok(renewed(&anchor, Some(Failure::TimedOut.into())));
+    }
+    // The failure is counted in advance, because a call that is canceled never returns.
+    state.failures += 1;
+    let result = keep_timer(objects, state, anchor.as_ref(), pod, takes_over).await;
+    if !matches!(result, Err(LifetimeError::Failed(_))) {
+        state.failures = 0;
+    }
+    result
+}
+
+/// Extends or replaces the anchor's timer.
+async fn keep_timer(
+    objects: &impl Objects,
+    state: &mut RenewalState,
+    anchor: Option<&Anchor>,
+    pod: Option<&OwnerReference>,
+    takes_over: bool,
+) -> Result<Renewed> {
+    let Some((anchor, old)) = anchor.and_then(|it| Some((it, it.timer()?))) else {
+        return attach_new_timer(objects, state, anchor, pod).await;
     };
     let time_left = match extend(objects, old, pod).await? {
         Extension::Done => {
@@ -164,22 +203,32 @@ pub async fn renew(
         }
         Extension::Impossible { time_left } => time_left,
     };
-    let problem = match attach_new_timer(objects, Some(anchor), pod).await {
-        Ok(renewed) => {
-            discard(objects, old).await;
-            return Ok(renewed);
+    if time_left > ABANDON_WITHIN {
+        match attach_new_timer(objects, state, Some(anchor), pod).await {
+            Ok(renewed) => {
+                discard(objects, old).await;
+                return Ok(renewed);
+            }
+            // The old timer may fill a quota.
+            Err(LifetimeError::Refused(_)) => {}
+            Err(error) => return Err(error),
         }
-        Err(error @ LifetimeError::Failed(_)) if time_left > ABANDON_WITHIN => return Err(error),
-        Err(error) => error,
-    };
-    // The driver is alive, so its executors must not expire. Deleting the old timer may also make
-    // room in a quota.
-    let anchor = objects
-        .write_anchor(Some(anchor), Parent::Fixed(pod))
-        .await?;
-    discard(objects, old).await;
-    let attached = attach_new_timer(objects, Some(&anchor), pod).await;
-    Ok(attached.unwrap_or_else(|_| renewed(&anchor, Some(problem))))
+    }
+    let anchor = detach(objects, state, Some(anchor), pod).await?;
+    let attached = attach_new_timer(objects, state, Some(&anchor), pod).await;
+    Ok(attached.unwrap_or_else(|problem| renewed(&anchor, Some(problem))))
+}
+
+/// Writes the anchor without a timer.
+async fn detach(
+    objects: &impl Objects,
+    state: &mut RenewalState,
+    anchor: Option<&Anchor>,
+    pod: Option<&OwnerReference>,
+) -> Result<Anchor> {
+    let detached = objects.write_anchor(anchor, Parent::Fixed(pod)).await?;
+    state.abandoned = anchor.and_then(Anchor::timer).cloned();
+    Ok(detached)
 }
 
 /// Gives the anchor, if there is one, an owner that does not expire, or no owner. Returns whether
@@ -265,9 +314,13 @@ async fn extend(
 
 async fn attach_new_timer(
     objects: &impl Objects,
+    state: &mut RenewalState,
     anchor: Option<&Anchor>,
     pod: Option<&OwnerReference>,
 ) -> Result<Renewed> {
+    if let Some(abandoned) = state.abandoned.take() {
+        discard(objects, &abandoned).await;
+    }
     let timer = objects.create_timer(pod).await?;
     let attached = match check_new_timer(&timer) {
         Ok(()) => {

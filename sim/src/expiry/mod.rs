@@ -2,14 +2,15 @@
 //! against a model of the Job controller, the TTL controller and the garbage collector.
 //!
 //! - **O1**: 10 minutes after the last driver is gone, no executor, anchor or timer remains. A driver
-//!   that has reported a problem, or whose timer was refused, is exempt.
+//!   whose renewals have failed three times since its last success is exempt.
 //! - **O2**: no executor is deleted while its driver runs, after a driver has left it, or if the next
 //!   driver starts within 8 minutes.
 //!
 //! Drivers run outside the cluster or in pods, with or without an owner. They crash at any request,
 //! leave, or end their fleet. Requests fail, lose their response, or take effect up to a minute late.
 //! The control plane is down for up to three hours. Jobs are forbidden, limited by a quota,
-//! suspended, or blocked by a webhook that is down.
+//! suspended, or blocked by a webhook that is down or hangs, or all requests for them fail or hang.
+//! A call that takes too long is canceled, as in the runtime.
 //!
 //! The model has one driver at a time, because the lease ensures that. It leaves out an outage that
 //! begins before the driver has recovered from the previous one, which can cost the executors.
@@ -18,9 +19,9 @@ mod server;
 
 use self::server::{Client, Obstacle, Server};
 use crate::{invariants::Violation, operator::RunResult};
-use evenkeel::core::Time;
+use evenkeel::core::{Time, input::Failure};
 use evenkeel_api::{
-    expiry::{self, LifetimeError, RENEW_INTERVAL},
+    expiry::{self, LifetimeError, RENEW_INTERVAL, RenewalState},
     pod::OwnerReference,
 };
 use fastrand::Rng;
@@ -38,6 +39,10 @@ const GONE_AFTER: u64 = 10 * 60;
 const SLACK: u64 = 90;
 /// The runtime's delay after a failure.
 const RETRY_DELAY: u64 = 5;
+/// The time after which the runtime cancels a call, with the default `lease_duration`.
+const CALL_TIMEOUT: u64 = 15;
+/// The number of failed renewals after which a driver may go without a timer.
+const MAX_FAILURES: u32 = 3;
 
 /// The lifetime that a driver requests for its executors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,7 +61,11 @@ struct Driver {
     /// Whether a call has succeeded since the goal was set.
     is_done: bool,
     takes_over: bool,
-    call: Option<Call>,
+    state: Rc<RefCell<RenewalState>>,
+    /// The number of failed calls since the last one without a problem.
+    failures: u32,
+    /// The call in progress, and when it began.
+    call: Option<(Call, u64)>,
     next_call_at: u64,
 }
 
@@ -181,10 +190,12 @@ impl Simulation {
             self.wait(seconds);
         }
         self.note("crash for good");
-        (self.driver, self.is_protected) = (None, false);
+        let driver = self.driver.take();
+        let is_exempt = driver.is_some_and(|it| it.failures >= MAX_FAILURES);
+        self.is_protected = false;
         self.wait(GONE_AFTER + SLACK);
         let remains = self.server.borrow().describe_objects();
-        if let Some(remains) = remains {
+        if let Some(remains) = remains.filter(|_| !is_exempt) {
             self.fail("O1", format!("{remains} without a driver"));
         }
         self.is_protected = true;
@@ -218,6 +229,8 @@ impl Simulation {
             pod,
             is_done: false,
             takes_over: true,
+            state: Rc::default(),
+            failures: 0,
             call: None,
             next_call_at: 0,
         });
@@ -256,31 +269,43 @@ impl Simulation {
     }
 
     /// Lets the driver send one request, on the runtime's schedule.
+    #[allow(
+        clippy::await_holding_refcell_ref,
+        reason = "a driver has one call at a time"
+    )]
     fn run_driver(&mut self) {
         let now = self.now();
         let Some(driver) = self.driver.as_mut().filter(|it| it.next_call_at <= now) else {
             return;
         };
-        let call = driver.call.get_or_insert_with(|| {
+        let (call, began_at) = driver.call.get_or_insert_with(|| {
             let (client, pod) = (Client(self.server.clone()), driver.pod.clone());
-            let (goal, takes_over) = (driver.goal, driver.takes_over);
-            Box::pin(async move {
+            let (goal, takes_over, state) = (driver.goal, driver.takes_over, driver.state.clone());
+            let call = async move {
+                let mut state = state.borrow_mut();
                 match goal {
-                    Goal::Expire => expiry::renew(&client, pod.as_ref(), takes_over)
+                    Goal::Expire => expiry::renew(&client, &mut state, pod.as_ref(), takes_over)
                         .await
                         .map(|it| Some((it.anchor, it.problem.is_none()))),
                     Goal::Outlive => expiry::hand_over(&client, None).await.map(|_| None),
                     Goal::End => expiry::remove(&client).await.map(|()| None),
                 }
-            })
+            };
+            (Box::pin(call), now)
         });
-        let Poll::Ready(result) = call.as_mut().poll(&mut Context::from_waker(Waker::noop()))
-        else {
-            return;
+        let result = match call.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
+            Poll::Ready(result) => result,
+            Poll::Pending if now < *began_at + CALL_TIMEOUT => return,
+            Poll::Pending => Err(Failure::TimedOut.into()),
         };
         driver.call = None;
         driver.is_done |= result.is_ok() || driver.goal == Goal::End;
         driver.takes_over &= result.is_err();
+        match result {
+            Ok(Some((_, true))) => driver.failures = 0,
+            Ok(_) => {}
+            Err(_) => driver.failures += 1,
+        }
         driver.next_call_at = match &result {
             Ok(Some(_)) => now + RENEW_INTERVAL.as_secs(),
             Ok(None) => u64::MAX,

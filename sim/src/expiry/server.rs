@@ -7,7 +7,12 @@ use evenkeel_api::{
 };
 use fastrand::Rng;
 use std::{
-    cell::RefCell, collections::BTreeSet, future::poll_fn, rc::Rc, task::Poll, time::Duration,
+    cell::RefCell,
+    collections::BTreeSet,
+    future::{pending, poll_fn},
+    rc::Rc,
+    task::Poll,
+    time::Duration,
 };
 
 type Result<T> = std::result::Result<T, LifetimeError>;
@@ -22,14 +27,23 @@ pub(super) enum Obstacle {
     QuotaOfOne,
     Suspended,
     WebhookDown,
+    /// Creates and updates of Jobs get no response.
+    WebhookHangs,
+    /// No request for a Job gets a response.
+    Hanging,
+    /// Every request for a Job fails.
+    Unavailable,
 }
 
 impl Obstacle {
-    pub const ALL: [(Self, &str); 4] = [
+    pub const ALL: [(Self, &str); 7] = [
         (Self::Forbidden, "Jobs forbidden"),
         (Self::QuotaOfOne, "quota of one Job"),
         (Self::Suspended, "Jobs suspended"),
         (Self::WebhookDown, "webhook down"),
+        (Self::WebhookHangs, "webhook hangs"),
+        (Self::Hanging, "Jobs hang"),
+        (Self::Unavailable, "Jobs unavailable"),
     ];
 }
 
@@ -165,15 +179,6 @@ impl Server {
         }
     }
 
-    /// Applies RBAC, and for a create or an update also the webhook.
-    fn admit_job_request(&self, has_webhook: bool) -> Result<()> {
-        match self.obstacle {
-            Some(Obstacle::Forbidden) => Err(LifetimeError::Refused("forbidden".to_owned())),
-            Some(Obstacle::WebhookDown) if has_webhook => Err(Failure::Server(500).into()),
-            _ => Ok(()),
-        }
-    }
-
     fn check_revision(&self, anchor: Option<&Anchor>) -> Result<()> {
         let revision = |anchor: Option<&Anchor>| anchor.map(|it| it.revision.clone());
         (revision(self.anchor.as_ref()) == revision(anchor))
@@ -211,6 +216,24 @@ impl Client {
         }
         Err(Failure::TimedOut.into())
     }
+
+    /// Sends a request for a Job. Only a create or an update passes the webhook.
+    async fn send_for_job<T>(
+        &self,
+        has_webhook: bool,
+        request: impl FnOnce(&mut Server) -> Result<T> + 'static,
+    ) -> Result<T> {
+        let obstacle = self.0.borrow().obstacle;
+        let error = match obstacle {
+            Some(Obstacle::Forbidden) => LifetimeError::Refused("forbidden".to_owned()),
+            Some(Obstacle::WebhookDown) if has_webhook => Failure::Server(500).into(),
+            Some(Obstacle::WebhookHangs) if has_webhook => return pending().await,
+            Some(Obstacle::Hanging) => return pending().await,
+            Some(Obstacle::Unavailable) => Failure::Server(503).into(),
+            _ => return self.send(request).await,
+        };
+        self.send(|_| Err(error)).await
+    }
 }
 
 impl Objects for Client {
@@ -247,17 +270,15 @@ impl Objects for Client {
     async fn timer(&self, timer: &OwnerReference) -> Result<Option<Timer>> {
         let timer = timer.clone();
         let read = move |server: &mut Server| {
-            server.admit_job_request(false)?;
             let job = server.jobs.iter().find(|job| job.reference == timer);
             Ok(job.map(|job| server.timer(job)))
         };
-        self.send(read).await
+        self.send_for_job(false, read).await
     }
 
     async fn create_timer(&self, pod: Option<&OwnerReference>) -> Result<Timer> {
         let pod = pod.cloned();
         let create = move |server: &mut Server| {
-            server.admit_job_request(true)?;
             if server.obstacle == Some(Obstacle::QuotaOfOne) && !server.jobs.is_empty() {
                 return Err(LifetimeError::Refused("exceeded quota".to_owned()));
             }
@@ -274,13 +295,12 @@ impl Objects for Client {
             server.jobs.push(job);
             Ok(timer)
         };
-        self.send(create).await
+        self.send_for_job(true, create).await
     }
 
     async fn extend_timer(&self, timer: &Timer, deadline: Duration) -> Result<()> {
         let expected = timer.revision.clone();
         let patch = move |server: &mut Server| {
-            server.admit_job_request(true)?;
             let revision = server.next_revision();
             let mut jobs = server.jobs.iter_mut();
             let job = jobs
@@ -289,16 +309,15 @@ impl Objects for Client {
             (job.deadline, job.revision) = (deadline.as_secs(), revision);
             Ok(())
         };
-        self.send(patch).await
+        self.send_for_job(true, patch).await
     }
 
     async fn delete_timer(&self, timer: &OwnerReference) -> Result<()> {
         let timer = timer.clone();
         let delete = move |server: &mut Server| {
-            server.admit_job_request(false)?;
             server.jobs.retain(|job| job.reference != timer);
             Ok(())
         };
-        self.send(delete).await
+        self.send_for_job(false, delete).await
     }
 }

@@ -42,8 +42,20 @@ live-driver-expires:
   found-by: [expiry-O2]
   edits:
     - file: adapters/api/src/expiry.rs
-      text: Err(error @ LifetimeError::Failed(_)) if time_left > ABANDON_WITHIN =>
-      becomes: Err(error) if PLANTED => return Err(error), Err(error @ LifetimeError::Failed(_)) if time_left > ABANDON_WITHIN =>
+      text: if state.failures >= MAX_FAILURES {
+      becomes: if PLANTED { state.failures = 0; } if state.failures >= MAX_FAILURES {
+
+canceled-renewal-is-not-counted:
+  rule: LIVE-3
+  what: the executors of a driver whose requests for Jobs hang expire
+  found-by: [expiry-O2]
+  edits:
+    - file: adapters/api/src/expiry.rs
+      text: state.failures += 1;
+      becomes: state.failures += u8::from(!PLANTED);
+    - file: adapters/api/src/expiry.rs
+      text: if !matches!(result, Err(LifetimeError::Failed(_))) {
+      becomes: state.failures += u8::from(PLANTED); if !matches!(result, Err(LifetimeError::Failed(_))) {
 
 timer-abandoned-early:
   rule: LIVE-3

@@ -3,7 +3,7 @@
 
 use super::{KubeCluster, OwnerError, expiry::ExpiringOwner, owner};
 use evenkeel_api::{
-    expiry::{self, Objects, RENEW_INTERVAL},
+    expiry::{self, Objects, RENEW_INTERVAL, RenewalState},
     pod::OwnerReference,
 };
 use evenkeel_core::input::Failure;
@@ -15,7 +15,10 @@ use std::{
     },
     time::Duration,
 };
-use tokio::{sync::OnceCell, time::timeout};
+use tokio::{
+    sync::{Mutex as AsyncMutex, OnceCell},
+    time::timeout,
+};
 
 /// How long the check before a start waits for its first response.
 const ANCHOR_READ_TIMEOUT: Duration = Duration::from_millis(1500);
@@ -28,6 +31,7 @@ pub(super) struct LifetimeState {
     chosen: Mutex<Option<OwnerReference>>,
     /// Whether the fleet may have an anchor.
     has_anchor: AtomicBool,
+    renewal: AsyncMutex<RenewalState>,
 }
 
 struct DriverPod {
@@ -44,6 +48,18 @@ fn explain(reason: impl std::fmt::Display) -> String {
          delete leases; or name an owner with `config.owner` (FleetBuilder::owner); or let the \
          executors outlive the driver with `owner: none` (FleetBuilder::without_owner)"
     )
+}
+
+/// Explains why the executors of a running fleet have no timer.
+fn explain_detachment(problem: LifetimeError) -> String {
+    match problem {
+        LifetimeError::Refused(reason) => explain(reason),
+        LifetimeError::Failed(_) => "cannot keep the Job that deletes the executors if this driver \
+             is killed: requests for Jobs fail or time out. The executors are detached from the Job \
+             and keep running, but can outlive this driver until a retry succeeds. Check the \
+             admission webhooks for Jobs"
+            .to_owned(),
+    }
 }
 
 impl KubeCluster {
@@ -128,12 +144,13 @@ impl KubeCluster {
         let mut warning = None;
         if pod.is_none_or(|pod| pod.can_finish) {
             self.lifetime.has_anchor.store(true, Ordering::Relaxed);
-            match expiry::renew(&ExpiringOwner(self), reference, takes_over).await {
+            let mut state = self.lifetime.renewal.lock().await;
+            match expiry::renew(&ExpiringOwner(self), &mut state, reference, takes_over).await {
                 Ok(renewed) => {
                     return Ok(Binding {
                         owner: Some(renewed.anchor),
                         renew_after: Some(RENEW_INTERVAL),
-                        warning: renewed.problem.map(explain),
+                        warning: renewed.problem.map(explain_detachment),
                     });
                 }
                 Err(LifetimeError::Refused(reason)) if pod.is_some() => {

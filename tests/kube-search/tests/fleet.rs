@@ -1,0 +1,137 @@
+//! Runs a fleet on `KubeCluster` in virtual time, against the fake cluster's HTTP API.
+
+use evenkeel::{
+    Fleet, FleetBuilder, KubeCluster, PodTemplate, Running,
+    core::{Config, config::EngineMode},
+    fake::{FakeCluster, Kind, Verb, World, WorldConfig},
+};
+use evenkeel_fake::http::{ApiRequest, ApiServer};
+use http::Request;
+use std::{
+    future::pending,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use tokio::time::{sleep, timeout};
+use tower::{BoxError, service_fn};
+
+/// Longer than a timer lasts without a renewal.
+const EXPIRY: Duration = Duration::from_secs(15 * 60);
+
+/// A fault that lasts, for the requests that the function selects.
+#[derive(Clone, Copy)]
+enum Obstacle {
+    Hang(fn(Kind, Verb) -> bool),
+    Fail(fn(Kind, Verb) -> bool),
+}
+
+#[derive(Clone)]
+struct Server {
+    cluster: FakeCluster,
+    obstacle: Arc<Mutex<Option<Obstacle>>>,
+}
+
+impl Server {
+    fn new() -> Self {
+        Self {
+            cluster: FakeCluster::new(World::new(WorldConfig::default()), "demo"),
+            obstacle: Arc::default(),
+        }
+    }
+
+    fn set_obstacle(&self, obstacle: Option<Obstacle>) {
+        *self.obstacle.lock().unwrap() = obstacle;
+    }
+
+    /// Starts a fleet with two executors.
+    fn start(&self, builder: FleetBuilder) -> Running {
+        let server = self.clone();
+        let service = service_fn(move |request: Request<kube::client::Body>| {
+            let server = server.clone();
+            async move {
+                let (head, body) = request.into_parts();
+                let request = Request::from_parts(head, body.collect_bytes().await?);
+                let obstacle = *server.obstacle.lock().unwrap();
+                match obstacle.zip(ApiRequest::new(request.clone()).target()) {
+                    Some((Obstacle::Hang(is_hit), (kind, verb))) if is_hit(kind, verb) => {
+                        pending().await
+                    }
+                    Some((Obstacle::Fail(is_hit), (kind, verb))) if is_hit(kind, verb) => {
+                        Err(BoxError::from("the connection was reset"))
+                    }
+                    _ => Ok(ApiServer::new(server.cluster).call(request).await?),
+                }
+            }
+        });
+        let client = kube::Client::new(service, "default");
+        let config = Config {
+            engine: EngineMode::None,
+            ..evenkeel::defaults::config()
+        };
+        let template = PodTemplate::from_image("worker:1").unwrap();
+        let builder = builder.config(config).group("workers", 2, template);
+        let cluster = KubeCluster::from_client(client, "default", "demo");
+        builder.start(Arc::new(cluster)).unwrap()
+    }
+
+    fn pods(&self) -> Vec<String> {
+        let names = |world: &mut World| world.pods().map(|it| it.metadata.name.clone()).collect();
+        self.cluster.world(names)
+    }
+}
+
+/// Lets `duration` pass, and returns the fleet's warnings.
+async fn warnings(fleet: &mut Running, duration: Duration) -> Vec<String> {
+    let mut warnings = Vec::new();
+    let collect = async {
+        while let Some(event) = fleet.events.recv().await {
+            warnings.extend(event.warning().map(|_| event.to_string()));
+        }
+    };
+    let ended = timeout(duration, collect).await;
+    assert!(ended.is_err(), "the fleet has ended: {warnings:?}");
+    warnings
+}
+
+fn count_detachments(warnings: &[String]) -> usize {
+    let is_detachment = |it: &&String| it.contains("detached from the Job");
+    warnings.iter().filter(is_detachment).count()
+}
+
+#[tokio::test(start_paused = true)]
+async fn live_driver_keeps_its_executors_whatever_happens_to_jobs() {
+    for obstacle in [
+        Obstacle::Hang(|kind, verb| kind == Kind::Jobs && verb != Verb::Get),
+        Obstacle::Hang(|kind, _| kind == Kind::Jobs),
+        Obstacle::Fail(|kind, _| kind == Kind::Jobs),
+    ] {
+        let server = Server::new();
+        let mut fleet = server.start(Fleet::builder("demo"));
+        assert_eq!(warnings(&mut fleet, Duration::from_secs(60)).await, [""; 0]);
+        let pods = server.pods();
+        assert_eq!(pods.len(), 2);
+
+        server.set_obstacle(Some(obstacle));
+        let reported = warnings(&mut fleet, EXPIRY).await;
+        assert_eq!(server.pods(), pods);
+        assert_eq!(count_detachments(&reported), 1, "{reported:?}");
+
+        // Once Jobs work again, the executors expire with a driver that is cut off.
+        server.set_obstacle(None);
+        sleep(Duration::from_secs(60)).await;
+        assert_eq!(server.pods(), pods);
+        server.set_obstacle(Some(Obstacle::Fail(|_, _| true)));
+        sleep(EXPIRY).await;
+        assert_eq!(server.pods(), [""; 0]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn fleet_starts_while_jobs_hang() {
+    let server = Server::new();
+    server.set_obstacle(Some(Obstacle::Hang(|kind, _| kind == Kind::Jobs)));
+    let mut fleet = server.start(Fleet::builder("demo"));
+    let reported = warnings(&mut fleet, Duration::from_secs(300)).await;
+    assert_eq!(server.pods().len(), 2);
+    assert_eq!(count_detachments(&reported), 1, "{reported:?}");
+}
