@@ -97,6 +97,20 @@ impl Request {
         ))
     }
 
+    /// Returns the name of the pod that this request refers to, if any.
+    #[doc(hidden)]
+    pub fn pod_name_mut(&mut self) -> Option<&mut Name> {
+        match self {
+            Self::Create { name, .. }
+            | Self::Delete { name, .. }
+            | Self::MarkFinished { name, .. }
+            | Self::Annotate { name, .. }
+            | Self::Resize { name, .. } => Some(name),
+            Self::CreateSecret { pod, .. } => pod.as_mut().map(|(name, _)| name),
+            Self::CreateClaim { .. } | Self::DeleteClaim { .. } => None,
+        }
+    }
+
     /// Excludes these nodes for the pod that this request creates (GROW-7).
     #[must_use]
     pub fn with_excluded_nodes(mut self, nodes: &[Name]) -> Self {

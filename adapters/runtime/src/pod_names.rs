@@ -141,18 +141,6 @@ pub(super) fn executor_pods(fleet: Name, numbered: Option<&NumberedPods>) -> Arc
     })
 }
 
-/// Returns the name of the pod that a request is about, or `None` if it is about a claim.
-fn pod_name(request: &mut Request) -> Option<&mut Name> {
-    match request {
-        Request::Create { name, .. }
-        | Request::Delete { name, .. }
-        | Request::MarkFinished { name, .. }
-        | Request::Annotate { name, .. }
-        | Request::Resize { name, .. } => Some(name),
-        _ => None,
-    }
-}
-
 /// A cluster whose pods are named `<prefix><number>`, presented with default pod names.
 pub(super) struct NumberedPods {
     cluster: Arc<dyn Cluster>,
@@ -192,7 +180,7 @@ impl Wrapper for NumberedPods {
     }
 
     async fn submit(&self, mut request: Request) -> Outcome {
-        let Some(name) = pod_name(&mut request) else {
+        let Some(name) = request.pod_name_mut() else {
             return self.cluster.submit(request).await;
         };
         let actual = self.names.actual(name);
@@ -211,13 +199,13 @@ impl Wrapper for NumberedPods {
     }
 
     async fn prepare(&self, mut request: Request, avoid: &AvoidedNodes) -> Request {
-        let Some(name) = pod_name(&mut request) else {
+        let Some(name) = request.pod_name_mut() else {
             return self.cluster.prepare(request, avoid).await;
         };
         let default = std::mem::replace(name, self.names.actual(name));
         let mut request = self.cluster.prepare(request, avoid).await;
         // `submit` expects the default name.
-        if let Some(name) = pod_name(&mut request) {
+        if let Some(name) = request.pod_name_mut() {
             *name = default;
         }
         request

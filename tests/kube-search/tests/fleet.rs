@@ -29,6 +29,7 @@ enum Obstacle {
 struct Server {
     cluster: FakeCluster,
     obstacle: Arc<Mutex<Option<Obstacle>>>,
+    requests: Arc<Mutex<Vec<ApiRequest>>>,
 }
 
 impl Server {
@@ -36,6 +37,7 @@ impl Server {
         Self {
             cluster: FakeCluster::new(World::new(WorldConfig::default()), "demo"),
             obstacle: Arc::default(),
+            requests: Arc::default(),
         }
     }
 
@@ -52,7 +54,9 @@ impl Server {
                 let (head, body) = request.into_parts();
                 let request = Request::from_parts(head, body.collect_bytes().await?);
                 let obstacle = *server.obstacle.lock().unwrap();
-                match obstacle.zip(ApiRequest::new(request.clone()).target()) {
+                let parsed = ApiRequest::new(request.clone());
+                server.requests.lock().unwrap().push(parsed.clone());
+                match obstacle.zip(parsed.target()) {
                     Some((Obstacle::Hang(is_hit), (kind, verb))) if is_hit(kind, verb) => {
                         pending().await
                     }
@@ -72,6 +76,17 @@ impl Server {
         let builder = builder.config(config).group("workers", 2, template);
         let cluster = KubeCluster::from_client(client, "default", "demo");
         builder.start(Arc::new(cluster)).unwrap()
+    }
+
+    /// Returns the body of each create of this kind that the fleet has sent.
+    fn creates(&self, kind: Kind) -> Vec<String> {
+        let requests = self.requests.lock().unwrap();
+        let creates = requests
+            .iter()
+            .filter(|it| it.target() == Some((kind, Verb::Create)));
+        creates
+            .map(|it| it.body().to_owned())
+            .collect()
     }
 
     fn pods(&self) -> Vec<String> {
@@ -134,4 +149,19 @@ async fn fleet_starts_while_jobs_hang() {
     let reported = warnings(&mut fleet, Duration::from_secs(300)).await;
     assert_eq!(server.pods().len(), 2);
     assert_eq!(count_detachments(&reported), 1, "{reported:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn numbered_pods_own_their_secrets() {
+    let server = Server::new();
+    let builder = Fleet::builder("demo").pod_name_prefix("worker-");
+    let _fleet = server.start(builder.executor_secret(Some("key".to_owned())));
+    sleep(Duration::from_secs(60)).await;
+    assert_eq!(server.pods(), ["worker-1", "worker-2"]);
+    let secrets = server.creates(Kind::Secrets);
+    for pod in server.pods() {
+        let reference = format!(r#""name":"{pod}""#);
+        let is_owned = secrets.iter().any(|it| it.contains(&reference));
+        assert!(is_owned, "{pod} owns none of {secrets:?}");
+    }
 }
