@@ -24,8 +24,8 @@ pub enum Report {
 }
 
 impl ReportedFleet {
-    /// Starts the fleet that `settings` describes. `wording` rewrites its Events, and `configure`
-    /// adds what is not in a fleet file.
+    /// Starts the fleet that `settings` describes. `wording` rewrites the explanations in its
+    /// Events, and `configure` adds what is not in a fleet file.
     pub fn start(
         settings: &Settings,
         backend: Backend,

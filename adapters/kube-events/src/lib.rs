@@ -57,7 +57,8 @@ impl Reporter {
         Self::with_wording(cluster, owner, handle, pace, str::to_owned)
     }
 
-    /// Like [`start`](Self::start), but passes each note through `wording`.
+    /// Like [`start`](Self::start), but passes Evenkeel's explanations through `wording`. Names and
+    /// quoted errors are not rewritten.
     #[doc(hidden)]
     pub fn with_wording(
         cluster: Arc<KubeCluster>,
@@ -68,14 +69,13 @@ impl Reporter {
     ) -> Self {
         let (observations, observations_rx) = watch::channel(Observations::default());
         let (warning_tx, warning_rx) = mpsc::channel(1);
-        let mut writer = EventWriter::new(cluster, owner, warning_tx);
-        writer.wording = wording;
         let task = run(
-            writer,
+            EventWriter::new(cluster, owner, warning_tx),
             handle.status(),
             observations_rx,
             Internals(handle).refusals(),
             Throttle::new(pace),
+            wording,
         );
         let task = tokio::spawn(task.in_current_span());
         Self {
@@ -130,6 +130,7 @@ async fn run(
     mut observations: watch::Receiver<Observations>,
     refusals: impl Fn() -> Refusals,
     mut throttle: Throttle,
+    wording: fn(&str) -> String,
 ) {
     let mut has_led = false;
     loop {
@@ -146,7 +147,10 @@ async fn run(
         let is_silent = has_led && lacks_lease;
         let mut due = Vec::new();
         if !is_silent {
-            throttle.observe(Instant::now(), collect_problems(&current, &observed));
+            throttle.observe(
+                Instant::now(),
+                collect_problems(&current, &observed, wording),
+            );
             due.extend(throttle.take_due(Instant::now()));
         }
         for (reason, note) in due {

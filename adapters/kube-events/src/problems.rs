@@ -30,11 +30,15 @@ pub(super) struct Observations {
     pub(super) refusals: Refusals,
 }
 
-/// Returns a note for each current problem, keyed by Event `reason`.
+/// Returns a note for each current problem, keyed by Event `reason`. `wording` rewrites the
+/// explanations, but not the names and the errors that a note quotes.
 pub(super) fn collect_problems(
     status: &Status,
     observations: &Observations,
+    wording: fn(&str) -> String,
 ) -> BTreeMap<String, String> {
+    let explain =
+        |description: &str, advice: &str| wording(&format!("{description}. What to do: {advice}."));
     let mut all: BTreeMap<String, (&str, &str, Vec<String>)> = BTreeMap::new();
     let mut add = |name: String, (description, advice), subject: Option<String>| {
         let entry = all
@@ -84,7 +88,7 @@ pub(super) fn collect_problems(
             0 => String::new(),
             _ => status_lines::some(subjects.into_iter(), MAX_NAMED_SUBJECTS, ", ") + ": ",
         };
-        let mut note = format!("{subjects}{description}. What to do: {advice}.");
+        let mut note = subjects + &explain(description, advice);
         if let Some(message) = responses.get(&reason) {
             note += &format!(" The server's response: {message}");
         }
@@ -100,7 +104,7 @@ pub(super) fn collect_problems(
     let mut all: BTreeMap<_, _> = all.into_iter().map(build_note).collect();
     for problem in &status.problems {
         let (description, advice) = explanations::problem(problem);
-        let note = truncate_note(format!("{description}. What to do: {advice}."));
+        let note = truncate_note(explain(&description, advice));
         all.insert(event_reason(&variant_name(problem)), note);
     }
     if !observations.failing_operations.is_empty() {
@@ -205,7 +209,7 @@ mod tests {
         let mut status = status_with(&["a"], &[Reason::MaxCost, Reason::OwnerMissing]);
         let (kind, name) = ("Job".into(), "nightly".into());
         status.problems.insert(Problem::OwnerMissing { kind, name });
-        let notes = collect_problems(&status, &Observations::default());
+        let notes = collect_problems(&status, &Observations::default(), str::to_owned);
         assert_eq!(Vec::from_iter(notes.keys()), ["MaxCost", "OwnerMissing"]);
         assert!(notes["MaxCost"].starts_with("group a: the fleet's max_cost is reached"));
         assert!(notes["OwnerMissing"].contains(r#"Job "nightly", does not exist"#));
@@ -220,7 +224,7 @@ mod tests {
             }),
             ..Observations::default()
         };
-        let notes = collect_problems(&status, &observations);
+        let notes = collect_problems(&status, &observations, str::to_owned);
         let note = "group a, group b: executors fail at startup or exit too soon (FAIL-2). What to do: \
             check the causes of the latest failures; a probe is running or scheduled. \
             The last failure: start_failed, ErrImagePull.";
@@ -235,7 +239,7 @@ mod tests {
         let findings = (0..1000).map(|n| Finding::NameTaken(format!("{n:0>250}").into()));
         let mut status = Status::default();
         status.findings.extend(findings);
-        let notes = collect_problems(&status, &Observations::default());
+        let notes = collect_problems(&status, &Observations::default(), str::to_owned);
         let note = &notes["NameTaken"];
         assert_eq!((notes.len(), note.len()), (1, MAX_NOTE_BYTES));
     }
@@ -246,7 +250,7 @@ mod tests {
         let mut status = status_with(&["a"], &transient);
         status.findings.insert(Finding::GhostPod("p".into()));
         assert_eq!(
-            collect_problems(&status, &Observations::default()),
+            collect_problems(&status, &Observations::default(), str::to_owned),
             BTreeMap::new()
         );
     }
@@ -264,8 +268,27 @@ mod tests {
             refusals: [(("a".into(), Unmet::NotPermitted), message.to_owned())].into(),
             ..Observations::default()
         };
-        let notes = collect_problems(&status, &observations);
+        let notes = collect_problems(&status, &observations, str::to_owned);
         assert_eq!(Vec::from_iter(notes.keys()), ["ClaimRejected"]);
         assert!(notes["ClaimRejected"].ends_with(message), "{notes:?}");
+    }
+
+    #[test]
+    fn wording_leaves_names_and_quoted_errors_unchanged() {
+        let status = status_with(&["driver"], &[Reason::ClaimRejected, Reason::IdsExhausted]);
+        let error = "the storage driver is not installed";
+        let observations = Observations {
+            refusals: [(("driver".into(), Unmet::NotPermitted), error.to_owned())].into(),
+            failing_operations: [("list", error.to_owned())].into(),
+            ..Observations::default()
+        };
+        let wording = |text: &str| text.replace("driver", "operator");
+        let notes = collect_problems(&status, &observations, wording);
+        assert!(notes["ClaimRejected"].ends_with(error), "{notes:?}");
+        assert_eq!(notes["ClusterTrouble"], error);
+        assert!(
+            notes["IdsExhausted"].starts_with("group driver: the operator has"),
+            "{notes:?}"
+        );
     }
 }

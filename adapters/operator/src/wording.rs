@@ -45,9 +45,9 @@ pub(super) fn for_fleet(view: &mut ReasonView) {
     (view.message, view.remedy) = (in_fleet_terms(message), in_fleet_terms(remedy));
 }
 
-/// Replaces the terms of a fleet file in a message with those of a Fleet.
+/// Replaces the terms of a fleet file with those of a Fleet. `text` must be Evenkeel's own, because
+/// these words have other meanings in a quoted error.
 pub(super) fn in_fleet_terms(text: &str) -> String {
-    // The cluster's messages may contain these words as parts of names.
     let words = with_spec_names(text);
     let words = words.split_inclusive(' ').map(|word| {
         match word

@@ -18,8 +18,6 @@ pub struct EventWriter {
     owner: Option<OwnerReference>,
     instance: String,
     path: String,
-    /// Rewrites each note for the owner's users.
-    pub wording: fn(&str) -> String,
     /// The newest Event for each reason. A repeat with the same note increments its series count.
     last_events: BTreeMap<String, LastEvent>,
     /// `None` once the permission warning has been sent.
@@ -48,7 +46,6 @@ impl EventWriter {
             instance: driver_pod().unwrap_or_else(host_and_boot),
             cluster,
             owner,
-            wording: str::to_owned,
             last_events: BTreeMap::new(),
             warning_tx: Some(warning_tx),
         }
@@ -58,7 +55,7 @@ impl EventWriter {
     /// the previous Event has expired. A failed write is not retried until the reason is next due.
     /// `kind` is the Event's type, `Normal` or `Warning`.
     pub async fn write(&mut self, kind: &str, reason: String, note: String) {
-        let (now, note) = (format!("{:.6}", Timestamp::now()), (self.wording)(&note));
+        let now = format!("{:.6}", Timestamp::now());
         let mut outcome = Outcome::Absent;
         if let Some(last) = self
             .last_events
