@@ -25,7 +25,7 @@ pub struct Harness {
 /// Returns the baseline config. Each test changes only the settings that it is about.
 fn config() -> Config {
     let json = r#"{
-        "rules_version": 3, "seed": 7, "jitter": false, "engine": "registering",
+        "seed": 7, "jitter": false, "engine": "registering",
         "seeing": {"watch_silence": 90000, "relist_every": 300000, "check_all_containers": false},
         "growing": {"ramp": "governed", "max_in_flight": 8, "request_timeout": 30000},
         "shrinking": {"pending_protection": 0, "drain_timeout": 300000},
@@ -37,7 +37,10 @@ fn config() -> Config {
         "other_groups": {"replace": "at_once", "shrink": "asked", "before_loss": true,
             "roll": {"at_once": 1, "policy": "oldest", "min_tasks": 0, "on_change": true}}
     }"#;
-    serde_json::from_str(json).expect("the config should have all required fields")
+    Config {
+        rules_version: Config::RULES_VERSION,
+        ..serde_json::from_str(json).expect("the config should have all required fields")
+    }
 }
 
 /// Gives each executor a claim, and enables the reuse of free claims (CLAIM).
