@@ -321,11 +321,19 @@ async fn attach_new_timer(
     if let Some(abandoned) = state.abandoned.take() {
         discard(objects, &abandoned).await;
     }
+    // An attempt that fails to write the anchor leaves its timer behind, so a retry first checks
+    // that it can write it.
+    let mut anchor = anchor.cloned();
+    if state.failures > 1 {
+        let timer = anchor.as_ref().and_then(Anchor::timer);
+        let parent = timer.map_or(Parent::Fixed(pod), Parent::Timer);
+        anchor = Some(objects.write_anchor(anchor.as_ref(), parent).await?);
+    }
     let timer = objects.create_timer(pod).await?;
     let attached = match check_new_timer(&timer) {
         Ok(()) => {
             objects
-                .write_anchor(anchor, Parent::Timer(&timer.reference))
+                .write_anchor(anchor.as_ref(), Parent::Timer(&timer.reference))
                 .await
         }
         Err(error) => Err(error),

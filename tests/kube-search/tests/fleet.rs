@@ -21,8 +21,8 @@ const EXPIRY: Duration = Duration::from_secs(15 * 60);
 /// A fault that lasts, for the requests that the function selects.
 #[derive(Clone, Copy)]
 enum Obstacle {
-    Hang(fn(Kind, Verb) -> bool),
-    Fail(fn(Kind, Verb) -> bool),
+    Hang(fn(Kind, Verb, &str) -> bool),
+    Fail(fn(Kind, Verb, &str) -> bool),
 }
 
 #[derive(Clone)]
@@ -57,10 +57,14 @@ impl Server {
                 let parsed = ApiRequest::new(request.clone());
                 server.requests.lock().unwrap().push(parsed.clone());
                 match obstacle.zip(parsed.target()) {
-                    Some((Obstacle::Hang(is_hit), (kind, verb))) if is_hit(kind, verb) => {
+                    Some((Obstacle::Hang(is_hit), (kind, verb)))
+                        if is_hit(kind, verb, parsed.name()) =>
+                    {
                         pending().await
                     }
-                    Some((Obstacle::Fail(is_hit), (kind, verb))) if is_hit(kind, verb) => {
+                    Some((Obstacle::Fail(is_hit), (kind, verb)))
+                        if is_hit(kind, verb, parsed.name()) =>
+                    {
                         Err(BoxError::from("the connection was reset"))
                     }
                     _ => Ok(ApiServer::new(server.cluster).call(request).await?),
@@ -84,9 +88,7 @@ impl Server {
         let creates = requests
             .iter()
             .filter(|it| it.target() == Some((kind, Verb::Create)));
-        creates
-            .map(|it| it.body().to_owned())
-            .collect()
+        creates.map(|it| it.body().to_owned()).collect()
     }
 
     fn pods(&self) -> Vec<String> {
@@ -116,9 +118,9 @@ fn count_detachments(warnings: &[String]) -> usize {
 #[tokio::test(start_paused = true)]
 async fn live_driver_keeps_its_executors_whatever_happens_to_jobs() {
     for obstacle in [
-        Obstacle::Hang(|kind, verb| kind == Kind::Jobs && verb != Verb::Get),
-        Obstacle::Hang(|kind, _| kind == Kind::Jobs),
-        Obstacle::Fail(|kind, _| kind == Kind::Jobs),
+        Obstacle::Hang(|kind, verb, _| kind == Kind::Jobs && verb != Verb::Get),
+        Obstacle::Hang(|kind, _, _| kind == Kind::Jobs),
+        Obstacle::Fail(|kind, _, _| kind == Kind::Jobs),
     ] {
         let server = Server::new();
         let mut fleet = server.start(Fleet::builder("demo"));
@@ -135,7 +137,7 @@ async fn live_driver_keeps_its_executors_whatever_happens_to_jobs() {
         server.set_obstacle(None);
         sleep(Duration::from_secs(60)).await;
         assert_eq!(server.pods(), pods);
-        server.set_obstacle(Some(Obstacle::Fail(|_, _| true)));
+        server.set_obstacle(Some(Obstacle::Fail(|_, _, _| true)));
         sleep(EXPIRY).await;
         assert_eq!(server.pods(), [""; 0]);
     }
@@ -144,7 +146,7 @@ async fn live_driver_keeps_its_executors_whatever_happens_to_jobs() {
 #[tokio::test(start_paused = true)]
 async fn fleet_starts_while_jobs_hang() {
     let server = Server::new();
-    server.set_obstacle(Some(Obstacle::Hang(|kind, _| kind == Kind::Jobs)));
+    server.set_obstacle(Some(Obstacle::Hang(|kind, _, _| kind == Kind::Jobs)));
     let mut fleet = server.start(Fleet::builder("demo"));
     let reported = warnings(&mut fleet, Duration::from_secs(300)).await;
     assert_eq!(server.pods().len(), 2);
@@ -164,4 +166,19 @@ async fn numbered_pods_own_their_secrets() {
         let is_owned = secrets.iter().any(|it| it.contains(&reference));
         assert!(is_owned, "{pod} owns none of {secrets:?}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn failed_writes_of_the_owner_leave_only_one_timer() {
+    let server = Server::new();
+    server.set_obstacle(Some(Obstacle::Fail(|kind, verb, name| {
+        (kind, verb) == (Kind::Leases, Verb::Create) && name.ends_with(".owner")
+    })));
+    let _fleet = server.start(Fleet::builder("demo"));
+    sleep(Duration::from_secs(300)).await;
+    assert_eq!(server.creates(Kind::Jobs).len(), 1);
+
+    server.set_obstacle(None);
+    sleep(Duration::from_secs(60)).await;
+    assert_eq!(server.pods().len(), 2);
 }
