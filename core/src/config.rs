@@ -48,7 +48,7 @@ pub struct Config {
 
 impl Config {
     /// The current version of the rules.
-    pub const RULES_VERSION: u32 = 4;
+    pub const RULES_VERSION: u32 = 5;
 
     /// Returns the config of `group`, or `other_groups` if it has none of its own.
     #[must_use]
@@ -301,7 +301,8 @@ pub struct FailureConfig {
     /// Maximum delay between probes (FAIL-2).
     pub backoff_max: Span,
     /// If executors repeatedly exit successfully within this time, their replacements are delayed
-    /// with an increasing backoff (FAIL-2). `None` always replaces them immediately.
+    /// with an increasing backoff (FAIL-2). `None` always replaces them immediately. A probe that
+    /// fails within this time does not reset a backoff's delay.
     pub short_life: Option<Span>,
     /// Initial delay before a group retries after exceeding a quota (FAIL-3).
     pub quota_retry: Span,

@@ -105,8 +105,9 @@ keys! {
         backoff_first: Duration => failing.backoff_first | "FAIL-2" | "a duration, not 0" | "`30s`" | "10s",
         /// Maximum backoff delay.
         backoff_max: Duration => failing.backoff_max | "FAIL-2" | "DURATION" | "`5m`" | "10m",
-        /// Executors that repeatedly exit with 0 sooner are replaced with increasing delays. Use
-        /// `never` if each runs one short task.
+        /// Executors that repeatedly exit with 0 sooner are replaced with increasing delays, and a
+        /// probe that fails sooner does not reset a backoff's delay. Use `never` if each runs one
+        /// short task.
         short_life: OrNever => failing.short_life | "FAIL-2" | "OR_NEVER" | "`1m`" | "never",
         /// Initial retry delay after a full quota or another hold; doubles each time.
         quota_retry: Duration => failing.quota_retry | "FAIL-3" | "a duration, not 0" | "`10s`" | "5s",

@@ -137,6 +137,12 @@ impl Config {
     pub(crate) fn waits_for_preempted_pods(&self) -> bool {
         self.rules_version >= 4
     }
+
+    /// FAIL-2: a backoff began with `backoff_first`, even if the last one's probe had failed soon
+    /// after it became healthy.
+    pub(crate) fn continues_backoff(&self) -> bool {
+        self.rules_version >= 5
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

@@ -137,3 +137,12 @@ fix-waits-for-backoff:
     - file: core/src/snapshot/change/desired.rs
       text: state.forget_template_failures();
       becomes: if !PLANTED { state.forget_template_failures(); }
+
+registration-resets-the-backoff:
+  rule: FAIL-2
+  what: the delay never grows if probes crash soon after they have registered
+  found-by: [scenarios]
+  edits:
+    - file: core/src/rules/fail/mod.rs
+      text: startup.on_end(failing, now, id, cause.is_failure());
+      becomes: startup.on_end(failing, now, id, cause.is_failure() && !PLANTED);

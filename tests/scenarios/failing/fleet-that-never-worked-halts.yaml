@@ -21,7 +21,7 @@ steps:
 - engine: {registered: [5]}
 - pods: {5: failed}
 - expect: {create: [5], lose: {5: app_failed}, delete: [5]}
-- advance: 30s
+- advance: 1m
 - pods: {6: running}
 - engine: {registered: [6]}
 - pods: {6: failed}

@@ -2,7 +2,7 @@
 //! rate limit, and repeated quick exits an exponential delay.
 
 use crate::{
-    config::FailureConfig,
+    config::{Config, FailureConfig},
     input::{BackoffCheckpoint, Checkpoint},
     output::Notice,
     plan::WakeReason,
@@ -33,6 +33,18 @@ pub(crate) struct Startup {
     pub pending_replacements: u64,
     /// Times at which such executors were replaced, oldest first.
     replaced: RecentEvents,
+    /// The probe that ended the last backoff, until it ends itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    healthy_probe: Option<HealthyProbe>,
+}
+
+/// A probe that has ended a backoff.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+struct HealthyProbe {
+    executor: ExecutorId,
+    since: Time,
+    /// The number of probes in that backoff.
+    probes: u32,
 }
 
 /// A backoff, during which the group creates one probe executor at a time.
@@ -113,6 +125,28 @@ impl Startup {
         });
     }
 
+    /// Ends the backoff, because its probe has become healthy.
+    pub fn end_backoff(&mut self, config: &Config, now: Time, executor: ExecutorId) {
+        let backoff = self.backoff.take().filter(|_| config.continues_backoff());
+        self.healthy_probe = backoff.map(|backoff| HealthyProbe {
+            executor,
+            since: now,
+            probes: backoff.probes,
+        });
+    }
+
+    /// Handles an executor's end. If it ended the last backoff and has failed within `short_life`, a
+    /// new backoff continues with the delay that the last one had reached.
+    pub fn on_end(&mut self, failing: &FailureConfig, now: Time, id: ExecutorId, has_failed: bool) {
+        if let Some(probe) = self.healthy_probe.take_if(|probe| probe.executor == id)
+            && has_failed
+            && (failing.short_life).is_some_and(|short| now.since(probe.since) < short)
+            && let Some(backoff) = &mut self.backoff
+        {
+            backoff.probes = backoff.probes.max(probe.probes);
+        }
+    }
+
     /// Records an issued create. It becomes the probe if the backoff has none, and a new executor
     /// counts as one pending replacement.
     pub fn on_create_issued(
@@ -162,7 +196,7 @@ impl Startup {
     /// Clears the backoff and failures of a removed group. A later group with the same name starts
     /// without them.
     pub fn clear(&mut self) {
-        self.backoff = None;
+        (self.backoff, self.healthy_probe) = (None, None);
         self.failures.0.clear();
     }
 

@@ -67,6 +67,7 @@ impl<S: Scope> Reducer<'_, S> {
                 // A probe that ends like this does not show whether executors can start.
                 startup.end_probe(id);
             }
+            startup.on_end(failing, now, id, cause.is_failure());
         });
         self.count_early_end(executor, cause);
     }
@@ -112,10 +113,11 @@ impl<S: Scope> Reducer<'_, S> {
     /// backoff ends.
     pub(crate) fn mark_healthy(&mut self, id: ExecutorId, executor: &mut Executor) {
         executor.was_healthy = true;
+        let (config, now) = (self.config, self.now);
         if let Some(state) = self.group_mut_if(&executor.group, |state| state.is_probe(id)) {
             state.templates.on_started(id);
             if state.startup.is_probed_by(id) {
-                state.startup.backoff = None;
+                state.startup.end_backoff(config, now, id);
             }
         }
     }
