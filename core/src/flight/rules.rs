@@ -143,6 +143,11 @@ impl Config {
     pub(crate) fn continues_backoff(&self) -> bool {
         self.rules_version >= 5
     }
+
+    /// LIVE-2: a saved release or kill was forgotten if the first list lacked the executor's pod.
+    pub(crate) fn remembers_unlisted_removals(&self) -> bool {
+        self.rules_version >= 5
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

@@ -18,6 +18,11 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct Orders {
     /// The executors that were released or killed, until they are gone.
     pub removals: OrdMap<ExecutorId, Removal>,
+    /// The removals of earlier incarnations. A pod that no list has shown can still appear, if it
+    /// regains its label or its create takes effect late. They are not saved, so that they don't
+    /// accumulate in the Lease.
+    #[serde(skip_serializing_if = "OrdMap::is_empty")]
+    inherited: OrdMap<ExecutorId, Removal>,
     /// Whether a suspension was set or lifted since the lease was last acquired or renewed. That
     /// request takes precedence over the next checkpoint that is read.
     overrides_suspension: bool,
@@ -142,6 +147,9 @@ impl Reducer<'_> {
     /// Takes over the removals of an earlier incarnation.
     pub(super) fn restore_removals(&mut self, memory: &Checkpoint) {
         for (id, removal) in &memory.removals {
+            if self.config.remembers_unlisted_removals() {
+                self.orders.inherited.insert(*id, *removal);
+            }
             self.add_removal(*id, *removal);
             self.resume_removal(*id);
         }
@@ -149,6 +157,9 @@ impl Reducer<'_> {
 
     /// Continues the removal of an executor, if one was ordered.
     pub(super) fn resume_removal(&mut self, id: ExecutorId) {
+        if let Some(removal) = self.orders.inherited.get(&id).copied() {
+            self.add_removal(id, removal);
+        }
         if let Some(removal) = self.orders.removals.get(&id).copied() {
             self.apply_removal(id, removal);
         }
@@ -161,7 +172,7 @@ impl Reducer<'_> {
         }
     }
 
-    /// Forgets the removals of executors that a list has not shown.
+    /// Stops saving the removals of executors that a list has not shown.
     pub(crate) fn prune_removals(&mut self) {
         if self.leadership.synced {
             for id in keys_where(&self.orders.removals, |id, _| !self.knows(*id)) {
