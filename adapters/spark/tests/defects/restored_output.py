@@ -18,7 +18,7 @@ SHUFFLE_ID, MAP_ID = 0, 0  # the application's first shuffle and first task
 with SparkContext("local") as sc:
     shuffled = sc.parallelize([0], 1).repartition(1)
     shuffled.collect()
-    tracker = sc._jsc.sc().env().mapOutputTracker()
+    tracker = sc._jsc.sc().taskScheduler().mapOutputTracker()
     assert tracker.getNumAvailableOutputs(SHUFFLE_ID) == 1
 
     # The DAGScheduler rolls the stage back.
