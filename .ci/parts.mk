@@ -8,7 +8,8 @@ compilation := binaries build clippy
 
 # The tests that need no root, by area.
 master := spark/master.test_spark.Short.test_an_unchanged_program_survives_the_loss_of_an_executor_and_of_evenkeel
-spark := spark/allocator.test_policies spark/allocator.test_differential spark/allocator.test_memory spark_unit $(master)
+spark := spark/allocator.test_policies spark/allocator.test_differential spark/allocator.test_memory \
+  spark/allocator.test_guards.Allocator spark_unit $(master)
 operator := suite/operator suite/operator.differential suite/manifests
 kubernetes := $(addprefix suite/,rules_on_kube end_to_end conformance_kube fidelity deployment kube_server control_plane authority tools)
 rust := tests $(operator) $(kubernetes) suite/dependencies

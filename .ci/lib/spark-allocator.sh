@@ -32,7 +32,7 @@ simulated_tests() (
   first_seed=$((RANDOM * 10))
   step "$1-unit" unit_tests "$1" || exit
   enter_allocator_tests "$1" || exit
-  for suite in allocator.{test_allocator.{Links,Simulated},test_child_process,test_guards.{Fetches,HandOver},test_memory,test_policies,test_same_pods}; do
+  for suite in allocator.{test_allocator.{Links,Simulated},test_child_process,test_guards.{Fetches,Allocator,HandOver},test_memory,test_policies,test_same_pods}; do
     step "$1-$suite" python3 -m unittest -v "$suite" || exit
   done
   DIFFERENTIAL_SEEDS=$first_seed..$((first_seed + 10)) step "$1-differential" python3 -m unittest -v allocator.test_differential || exit
