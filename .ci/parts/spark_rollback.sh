@@ -5,5 +5,5 @@ source .ci/lib/common.sh
 export TESTED_SPARK=4.3.0
 adapters/spark/tests/rig/home.sh $TESTED_SPARK "$PWD/target/spark-$TESTED_SPARK"
 bash .ci/parts/spark_on_node.sh allocator.test_results.Short
-# These seeds share a driver, and fail without any one of the guards of rollbacks and of cached objects.
-GENERATED_SEEDS='1003 1021 1031' bash .ci/parts/spark_on_node.sh allocator.test_generated
+# This seed evicts an executor, and then crashes one that has received its data.
+GENERATED_SEEDS=5101 bash .ci/parts/spark_on_node.sh allocator.test_generated

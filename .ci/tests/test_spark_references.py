@@ -58,6 +58,7 @@ class SparkReferences(unittest.TestCase):
 
     def test_each_module_imports(self):
         files = [file for directory in ("allocator", "master", "rig") for file in (TESTS / directory).rglob("*.py")]
+        files.append(TESTS / "defects/test_defects.py")
         modules = [".".join(file.relative_to(TESTS).with_suffix("").parts).removesuffix(".__init__") for file in files]
         self.assertEqual(self.python("for name in sys.argv[1:]: __import__(name)", *modules), (0, ""))
 

@@ -17,13 +17,14 @@ from allocator.effects import inactive_options
 from allocator.results import queries
 from allocator.results.cases import generate
 from allocator.results.faults import LARGE_HEAP_MIB, Director
-from allocator.results.session import ALL_OPTIONS, DECOMMISSION, MOVE_OBJECTS, SCALE_IN, SHARED, Session, prepare
+from allocator.results.session import ALL_OPTIONS, DECOMMISSION, MOVE_OBJECTS, SCALE_IN, SHARED, TIMEOUT, Session, prepare
 from allocator.test_differential import parse_seeds
 from rig import skips
 from rig.cluster_mode import ALLOCATOR
 
 # Spark can't roll back a last stage that has already delivered or committed a partition.
 SPARKS_OWN_ABORT = r"cannot rollback the ResultStage|indeterminate results from old attempt"
+EVENKEELS_REFUSAL = "Evenkeel can't rule out a wrong result"
 
 
 def setUpModule():
@@ -49,20 +50,14 @@ class Rollback(RollbackCase):
     def test_scale_in_restores_no_discarded_output(self):
         self.assert_right_after_rollback("rollback-scale-in", SCALE_IN, "scale_in")
 
-    def crash_in_the_last_stage(self, name, settings):
-        # The surviving task then fails on a later fetch, so the last stage has delivered nothing and can be rolled back.
+    def test_a_query_fails_if_the_loss_of_moved_outputs_changes_a_shuffle(self):
+        # The surviving task fails on a later fetch, so the last stage has delivered nothing and Spark would roll it back.
         small_fetches = {"reducer.maxSizeInFlight": "1m", "reducer.maxBlocksInFlightPerAddress": 1}
-        with Session(name, settings | queries.ROLLBACK_SETTINGS | small_fetches) as session:
+        with Session("rollback-moved", DECOMMISSION | queries.ROLLBACK_SETTINGS | small_fetches) as session:
             reply = session.send(sql=queries.salted())
-            Director(session, reply, {"sink": "crash"}).run()
-            self.assertIsNone(queries.difference(session.finish(reply)))
-            return session.find("Evenkeel hands over")
-
-    def test_a_crash_in_the_last_stage_rolls_back_the_middle_stage(self):
-        self.assertFalse(self.crash_in_the_last_stage("rollback-ancestor", ALLOCATOR))
-
-    def test_a_crash_in_the_last_stage_rolls_back_the_middle_stage_after_a_hand_over(self):
-        self.assertTrue(self.crash_in_the_last_stage("rollback-hand-over", ALLOCATOR | {"kubernetes.executor.enableApiWatcher": "false"}))
+            error = Director(session, reply, {"middle": "evict", "sink": "crash"}).run().get("error")
+            self.assertRegex(str(error), f"{EVENKEELS_REFUSAL}: the rows of shuffle")
+            self.assertIsNone(queries.difference(session.run(sql=queries.salted())))
 
 
 class Races(skips.TestCase):
@@ -73,6 +68,8 @@ class Races(skips.TestCase):
             session.wait_until("the upload starts", session.gate.waiting)
             session.send(job="refreshCache").result()
             time.sleep(1)  # The peer removes the RDD.
+            self.assertRegex(session.send(job="readCache").result(TIMEOUT)["error"], f"{EVENKEELS_REFUSAL}: RDD")
+            self.assertEqual(session.send(sql="select 1").result(TIMEOUT), {"value": [[1]]})
             session.gate.release_all()
             session.wait_until("the executor has left", lambda: session.has_ended(1))
             self.assertEqual(session.run(job="readCache"), "new")
@@ -128,12 +125,15 @@ def play(seed):
         reply = session.send(job=case.query) if case.query == "indeterminate" else session.send(sql=sql)
         director = Director(session, reply, case.faults)
         error = director.run().get("error")
+        loses_outputs_late = case.faults.get("sink") in ("crash", "reclaim")
         if error:
-            assert case.faults.get("sink") in ("crash", "reclaim") and re.search(SPARKS_OWN_ABORT, error), f"{case}: {error}"
+            assert loses_outputs_late and re.search(f"{SPARKS_OWN_ABORT}|{EVENKEELS_REFUSAL}", error), f"{case}: {error}"
         else:
             rows = session.run(sql=f"select id from parquet.`{session.directory}/rows`") if case.writes else session.finish(reply)
-            assert not queries.difference(rows), f"{case}: {queries.difference(rows)}"
-    outcome = "aborted by Spark" if error else "right"
+            # Spark keeps the outputs of the skipped middle stage. Evenkeel answers for that only after a move.
+            is_sparks_defect = loses_outputs_late and not session.find("Updating map output")
+            assert is_sparks_defect or not queries.difference(rows), f"{case}: {queries.difference(rows)}"
+    outcome = "refused" if error else queries.difference(rows) or "right"
     print(f"{case}: {outcome}; migration during a retry: {director.migrated_during_retry}; unused: {director.remaining}", file=sys.stderr)
     assert not session.find("hands over|is turned off|A background task failed"), session.log()
     return session.log(), director.migrated_during_retry

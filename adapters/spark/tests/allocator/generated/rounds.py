@@ -1,18 +1,27 @@
 """Draws a round from a seed. Its cases run at the same time and share their faults, because a new executor takes seconds to start."""
 
 import random
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from allocator.generated import queries
 from allocator.generated.queries import RANDOM_SALTS, Query
 
-CASES = 5
+CASES = 20
 SERIALIZERS = ["JavaSerializer", "KryoSerializer"]
 
 
 @dataclass(frozen=True)
+class Setup:
+    """The settings that need a driver of their own."""
+
+    serializer: str
+    # Whether the application enables Spark's own decommissioning.
+    decommissions: bool
+
+
+@dataclass(frozen=True)
 class Fault:
-    # `crash`, `evict` or `scale_in`.
+    # `crash`, `evict`, `scale_in`, or `pause`, which does nothing.
     kind: str
     # Whether the jobs continue while the executor is leaving.
     overlaps: bool
@@ -39,16 +48,20 @@ class Case:
 @dataclass(frozen=True)
 class Round:
     seed: int
-    serializer: str
-    faults: list[Fault]
+    setup: Setup
+    faults: tuple[Fault, ...]
     cases: list[Case]
 
+    def without_scale_in(self, kind: str) -> "Round":
+        """Replaces each scale-in with a fault of that kind."""
+        return replace(self, faults=tuple(replace(fault, kind=kind) if fault.kind == "scale_in" else fault for fault in self.faults))
 
-def draw_faults(rng: random.Random) -> list[Fault]:
+
+def draw_faults(rng: random.Random) -> tuple[Fault, ...]:
     """A round without faults checks the expected results."""
-    first = rng.choices([None, "crash", "evict", "scale_in"], [1, 11, 4, 4])[0]
-    second = rng.choice([None, "evict", "evict", "scale_in", "crash"] if first == "crash" else [None, "crash"])
-    return [Fault(kind, rng.random() < 0.3) for kind in (first, second) if first and kind]
+    first = rng.choices([None, "crash", "evict", "scale_in"], [1, 9, 5, 5])[0]
+    second = rng.choice([None, "evict", "evict", "scale_in", "crash"] if first == "crash" else [None, "crash", "crash"])
+    return tuple(Fault(kind, rng.random() < 0.3) for kind in (first, second) if first and kind)
 
 
 def draw_first_point(rng: random.Random, query: Query, fault: Fault) -> Point:
@@ -70,6 +83,14 @@ def draw_second_point(rng: random.Random, query: Query, first: Point) -> Point:
     return Point(first.job + (first.stage is None), str(depth))
 
 
+def draw_later_point(rng: random.Random, query: Query, first: Point) -> Point:
+    """Follows a move, which causes no retry."""
+    stages = query.stages(first.job)
+    later = [Point(first.job, stage) for stage in stages[stages.index(first.stage) + 1 :]] if first.stage in stages else []
+    later += [Point(job, stage) for job in range(first.job + 1, len(query.jobs)) for stage in query.stages(job)]
+    return rng.choice([*later, Point(first.job, None)])
+
+
 def generate(seed: int, has_checksums: bool) -> Round:
     rng = random.Random(seed)
     faults = draw_faults(rng)
@@ -78,6 +99,10 @@ def generate(seed: int, has_checksums: bool) -> Round:
     for index in range(CASES):
         query = queries.draw(rng, f"{seed}.{index}", has_checksums, must_move)
         points = [draw_first_point(rng, query, fault) for fault in faults[:1]]
-        points += [draw_second_point(rng, query, points[0]) for _ in faults[1:]]
+        if len(faults) > 1:
+            draw_next = draw_second_point if faults[0].kind == "crash" or rng.random() < 0.3 else draw_later_point
+            points.append(draw_next(rng, query, points[0]))
         cases.append(Case(query, points))
-    return Round(seed, SERIALIZERS[seed % len(SERIALIZERS)], faults, cases)
+    # Ten consecutive seeds need only two drivers.
+    setup = Setup(SERIALIZERS[seed // 10 % len(SERIALIZERS)], decommissions=seed % 3 == 2)
+    return Round(seed, setup, faults, cases)

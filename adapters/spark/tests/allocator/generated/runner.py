@@ -10,48 +10,68 @@ import time
 from collections import Counter
 from collections.abc import Callable
 from concurrent.futures import Future
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict
+from pathlib import Path
 
-from allocator.generated.rounds import Case, Fault, Round
+from allocator.generated import outcomes
+from allocator.generated.outcomes import Result
+from allocator.generated.rounds import Case, Fault, Round, Setup
+from allocator.patches import record_classes
 from allocator.results.gate import Task
-from allocator.results.session import SCALE_IN, Session
-from rig.cluster_mode import Object
+from allocator.results.session import SCALE_IN, SHARED, Session
+from rig.cluster_mode import ALLOCATOR, Object
+from rig.launcher import Settings
 
 EXECUTORS = 3
 # With a free slot for every task, Spark has no reason to read a cached block from another executor, which would copy it.
 CORES = 64
-SETTINGS = SCALE_IN | {
-    "dynamicAllocation.initialExecutors": EXECUTORS,
-    "dynamicAllocation.maxExecutors": EXECUTORS,
+VARIANTS: dict[str, Settings] = {
+    "spark": {},
+    "defaults": ALLOCATOR,
+    "options": SCALE_IN | {"dynamicAllocation.initialExecutors": EXECUTORS, "dynamicAllocation.maxExecutors": EXECUTORS},
+}
+SETTINGS = {
+    "executor.instances": EXECUTORS,
     "executor.cores": CORES,
     "executor.maxNumFailures": 10_000,
     "buffer.pageSize": "1m",
-    "cleaner.periodicGC.interval": "20s",
+    "cleaner.periodicGC.interval": "90s",
     "locality.wait.process": "1s",
     "shuffle.io.connectionCreationTimeout": "2s",
     "sql.shuffle.orderIndependentChecksum.enabled": "true",
     "sql.shuffle.orderIndependentChecksum.enableFullRetryOnMismatch": "true",
 }
-TIMEOUT = 300
+TIMEOUT = 900
 # A fault comes after the other tasks of the waiting stages have had this long to end.
 QUIET_SECONDS = 0.7
 # Scale-in may keep an executor for its price, or for a reason that it has already logged.
 SCALE_IN_SECONDS = 40
-# A last stage can't be rolled back once it has begun, so its job fails.
-REFUSAL = r"cannot rollback|indeterminate results from old attempt|its last stage has read shuffle"
+# A job with one trivial task starts this often. The scheduler has stalled if neither that job nor any other makes progress.
+PROBE_INTERVAL_SECONDS = 10
+STALL_SECONDS = 90
 
 
-@dataclass
-class Report:
-    wrong: list[str] = field(default_factory=list)
-    counts: Counter[str] = field(default_factory=Counter)
+def class_log(name: str) -> Path:
+    return SHARED / f"{name}-classes.log"
+
+
+def start_session(name: str, variant: str, setup: Setup) -> Session:
+    settings = SETTINGS | VARIANTS[variant] | {"serializer": f"org.apache.spark.serializer.{setup.serializer}"}
+    if setup.decommissions:
+        settings |= {"decommission.enabled": "true", "storage.decommission.enabled": "true"}
+        settings |= {"storage.decommission.replicationReattemptInterval": "1s"}
+    return Session(name, settings | record_classes(class_log(name)))
 
 
 class Progress:
     """Runs the jobs of one case, and stops at the point of each fault."""
 
-    def __init__(self, session: Session, case: Case, report: Report) -> None:
-        self.session, self.case, self.report = session, case, report
+    def __init__(self, session: Session, case: Case, counts: Counter[str]) -> None:
+        self.session, self.case, self.counts = session, case, counts
+        self.result = Result(case)
+        # The label of each task that has passed the gate, by its id.
+        self.stages: dict[int, str] = {}
+        self._rows: dict[str, list[int]] = {}
         self.points = list(case.points)
         self.held: Task | None = None
         self._ended_jobs = 0
@@ -79,6 +99,7 @@ class Progress:
 
     def hold(self, task: Task, stage: str, survivor: int, victim: int | None) -> bool:
         """Returns whether the task has to wait for the next fault."""
+        self.stages[task.id] = stage
         if not self.held and self.points:
             point = self.points[0]
             if (point.job, point.stage, victim if point.is_on_victim else survivor) == (self._ended_jobs, stage, task.executor):
@@ -87,35 +108,44 @@ class Progress:
 
     def resume(self) -> None:
         place = "in a stage" if self.held else "after their last job" if self.is_done() else "between jobs"
-        self.report.counts[f"cases hit {place}"] += 1
+        self.counts[f"cases hit {place}"] += 1
         self.held = None
         self.points.pop(0)
 
     def _check(self, job: str, reply: Object) -> None:
-        query, error = self.case.query, reply.get("error")
-        is_refused = bool(error and self.case.points and query.is_random() and re.search(REFUSAL, error))
-        if problem := None if is_refused else error or query.difference(job, reply["value"]):
-            self.report.wrong.append(f"job {self._ended_jobs} of {self.case}: {problem[:1000]}")
-        self.report.counts["jobs refused" if is_refused else "jobs wrong" if problem else "jobs right"] += 1
+        error = reply.get("error")
+        outcome = outcomes.of_error(error) if error else self.case.query.defect(job, reply["value"], self._rows.get(job))
+        if outcome:
+            self.result.outcomes.setdefault(outcome, f"job {self._ended_jobs} {(error or '')[:1500]}")
+        if not error:
+            self._rows[job] = reply["value"]
+        self.counts[f"jobs: {outcome or 'right'}"] += 1
 
 
 class Runner:
-    def __init__(self, session: Session, report: Report) -> None:
-        self.session, self.gate, self.report = session, session.gate, report
+    def __init__(self, session: Session, migrates: bool) -> None:
+        """Unless the application `migrates` blocks, an evicted executor exits at once, so that no job can overlap with its departure."""
+        self.session, self.gate, self.migrates = session, session.gate, migrates
+        self.counts: Counter[str] = Counter()
+        self._probe: Future[Object] | None = None
+        self._probed_at = 0.0
         self._cases: dict[str, Progress] = {}
         self._occupants: dict[int, Task] = {}
         self._victims: list[int] = []
         self._active_at = 0.0
         self._log_start = 0
 
-    def play(self, drawn: Round) -> None:
+    def play(self, drawn: Round) -> list[Result]:
         occupation = self._occupy()
+        self._probe = None
         self._log_start = self.session.log_size()
         self._victims = random.Random(drawn.seed).sample(sorted(self._occupants)[1:], EXECUTORS - 1)
-        self._cases = {case.query.name: Progress(self.session, case, self.report) for case in drawn.cases}
+        self._cases = {case.query.name: Progress(self.session, case, self.counts) for case in drawn.cases}
         departures = []
         for fault in drawn.faults:
             self._wait("the cases wait for a fault", self._are_cases_waiting)
+            if fault.kind == "crash" and fault is not drawn.faults[0] and drawn.faults[0].kind != "crash":
+                self._record_moves()
             departures += self._inject(fault, self._victims.pop(0))
             for case in self._cases.values():
                 case.resume()
@@ -125,7 +155,13 @@ class Runner:
         drops = [case.send("drop") for case in self._cases.values()]
         self._occupants.clear()
         self._wait("the round has ended", lambda: all(reply.done() for reply in (occupation, *drops)))
-        self.report.counts["cases"] += len(drawn.cases)
+        self.counts["cases"] += len(drawn.cases)
+        return [case.result for case in self._cases.values()]
+
+    def _record_moves(self) -> None:
+        moved = set(map(int, re.findall(r"Updating map output for (\d+)", self.session.log(self._log_start))))
+        for case in self._cases.values():
+            case.result.moved_stages |= {stage for task, stage in case.stages.items() if task in moved}
 
     def _occupy(self) -> Future[Object]:
         """Starts a job that needs all executors, and selects one of its tasks on each."""
@@ -140,26 +176,30 @@ class Runner:
 
     def _inject(self, fault: Fault, victim: int) -> list[int]:
         """Returns the victim, unless it stays."""
+        if fault.kind == "pause":
+            return []
         occupant = self._occupants.pop(victim)
         if fault.kind == "crash":
             self.gate.crash(occupant)
         elif fault.kind == "evict":
             self.session.evict(victim)
-            self._wait("the driver knows of the eviction", lambda: self._has_logged(f"Executor {victim} gets no more tasks"))
+            leaves = f"Executor {victim} gets no more tasks|Decommission executors: {victim}\\b"
+            self._wait("the driver knows of the eviction", lambda: self._has_logged(leaves) or self._has_left(victim))
         else:
             deadline = time.monotonic() + SCALE_IN_SECONDS
             removal, refusal = f"Removing executor {victim}, because it is idle", f"Executor {victim} is idle, but stays (?!.*TOO_SOON)"
+            self._probed_at = deadline  # A probe would keep the executor busy.
             self._wait("scale-in has decided", lambda: self._has_logged(f"{removal}|{refusal}") or time.monotonic() > deadline)
+            self._probed_at = time.monotonic()
             if not self._has_logged(removal):
-                self.report.counts["executors kept by scale-in"] += 1
+                self.counts["executors kept by scale-in"] += 1
                 return []
-        if fault.kind == "crash" or not fault.overlaps:
+        if fault.kind == "crash" or not (fault.overlaps and self.migrates):
             self._wait(f"executor {victim} has left", lambda: self._has_left(victim))
-        self.report.counts[f"faults: {fault.kind}"] += 1
+        self.counts[f"faults: {fault.kind}"] += 1
         return [victim]
 
     def _has_left(self, executor: int) -> bool:
-        # The DAG scheduler logs the loss later if a rollback waits for a task that is held here.
         return self._has_logged(f"(Lost executor|Executor) {executor} on ")
 
     def _has_logged(self, pattern: str) -> bool:
@@ -176,10 +216,20 @@ class Runner:
                 if not self._must_wait(task):
                     self._active_at = time.monotonic()
                     self.gate.release(task)
+            self._watch_for_stall()
             if condition():
                 return
             assert time.monotonic() < deadline, f"timed out waiting until {what}"
             time.sleep(0.05)
+
+    def _watch_for_stall(self) -> None:
+        now = time.monotonic()
+        if self._probe and not self._probe.done():
+            if now - max(self._probed_at, self._active_at) > STALL_SECONDS:
+                for case in self._cases.values():
+                    case.result.outcomes.setdefault(outcomes.STALL, f"no task started for {STALL_SECONDS} s")
+        elif now - self._probed_at > PROBE_INTERVAL_SECONDS:
+            self._probe, self._probed_at = self.session.send(generated="probe", spec=None), now
 
     def _must_wait(self, task: Task) -> bool:
         name, _, stage = task.label.partition("/")

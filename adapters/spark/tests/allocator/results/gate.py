@@ -16,6 +16,8 @@ class Task:
     label: str
     partition: int
     executor: int
+    # Spark also uses this as the id of the task's map output.
+    id: int
     connection: socket.socket
 
 
@@ -33,8 +35,8 @@ class TaskGate:
             connection, _ = self._server.accept()
             # The executor may be killed before it has sent its line.
             with suppress(OSError, ValueError), connection.makefile() as lines:
-                label, partition, executor = lines.readline().split()
-                self._waiting.append(Task(label, int(partition), int(executor), connection))
+                label, partition, executor, task = lines.readline().split()
+                self._waiting.append(Task(label, int(partition), int(executor), int(task), connection))
 
     def waiting(self) -> list[Task]:
         """Returns the waiting tasks, with those of the oldest executor first."""

@@ -18,7 +18,19 @@ from typing import Any, Self, TypeVar
 
 from allocator.results.gate import TaskGate
 from rig import JOBS, shared_classes
-from rig.cluster_mode import ALLOCATOR, CLIENT_TIMEOUTS, CLUSTER, HOST, IMAGE, SHARES_CLASSES, SMALL, Application, Object, build_image, run
+from rig.cluster_mode import (
+    ALLOCATOR,
+    CLIENT_TIMEOUTS,
+    CLUSTER,
+    HOST,
+    IMAGE,
+    SHARES_CLASSES,
+    SMALL,
+    Application,
+    Object,
+    build_decommissioning_image,
+    run,
+)
 from rig.launcher import JAR, QUICK_JVM, Settings, compile_java, spark_submit
 
 # The drivers and the executors see this directory under the same path.
@@ -38,7 +50,7 @@ T = TypeVar("T")
 @cache
 def prepare() -> None:
     """Builds the image and the job. Call this before the first session."""
-    build_image(jvm_jobs=False)
+    build_decommissioning_image(jvm_jobs=False)
     compile_java(SHARED / "classes", *JOBS.glob("results/*.java"))
     run("jar", "cf", SHARED / "job.jar", "-C", SHARED / "classes", ".")
 

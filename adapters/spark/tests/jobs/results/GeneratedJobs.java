@@ -1,9 +1,11 @@
 import com.fasterxml.jackson.databind.JsonNode;
+import java.io.File;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -13,6 +15,7 @@ import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.api.java.function.MapFunction;
+import org.apache.spark.api.java.function.MapPartitionsFunction;
 import org.apache.spark.rdd.DeterministicLevel;
 import org.apache.spark.rdd.RDD;
 import org.apache.spark.sql.Dataset;
@@ -30,18 +33,27 @@ import scala.collection.Iterator;
  */
 final class GeneratedJobs {
   private static final int IDS = 600;
-  private static final int SALTS = 1000;
-  private static final int PARTITIONS = 6;
+  private static final int SALTS = 10_000;
+  private static final int PARTITIONS = 4;
+
+  /** Puts the row's partition and its position in that partition into the salt. */
+  private static final String WITH_KEY =
+      "value - value % 10000 + spark_partition_id() * 1000"
+          + " + monotonically_increasing_id() % 1024 as value";
 
   private final SparkSession spark;
   private final Map<String, Query> queries = new ConcurrentHashMap<>();
 
   GeneratedJobs(SparkSession spark) {
     this.spark = spark;
+    spark.sparkContext().setCheckpointDir(new File("checkpoints").getAbsolutePath());
   }
 
   /** Runs one job. The jobs of a query share its shuffles and its cache, until the job "drop". */
-  List<Long> run(String job, JsonNode spec) {
+  List<Long> run(String job, JsonNode spec) throws Exception {
+    if (job.equals("probe")) {
+      return numbers(1, 1).collect();
+    }
     if (job.equals("occupy")) {
       int tasks = spec.asInt();
       return numbers(tasks, tasks).map(task -> TaskGate.pass("occupy", task)).collect();
@@ -52,7 +64,21 @@ final class GeneratedJobs {
       queries.remove(name).cleanups.forEach(Runnable::run);
       return List.of();
     }
-    return query.rows(job).collect();
+    if (query.main == null) {
+      query.build();
+    }
+    if (!job.equals("both")) {
+      return query.result(job);
+    }
+    FutureTask<List<Long>> sibling = new FutureTask<>(() -> query.result("sibling"));
+    new Thread(sibling).start();
+    List<Long> rows = new ArrayList<>();
+    try {
+      rows.addAll(query.result("main"));
+    } finally {
+      rows.addAll(sibling.get());
+    }
+    return rows;
   }
 
   private JavaRDD<Long> numbers(int count, int partitions) {
@@ -72,10 +98,16 @@ final class GeneratedJobs {
       session.conf().set("spark.sql.adaptive.enabled", spec.get("is_adaptive").asBoolean());
     }
 
-    Rows rows(String job) {
-      if (main == null) {
-        build();
+    List<Long> result(String job) {
+      if (!spec.get("writes").asBoolean()) {
+        return rows(job).collect();
       }
+      String path = new File(spec.get("name").asText(), job).getAbsolutePath();
+      rows(job).frame().write().mode("overwrite").csv(path);
+      return session.read().schema("value long").csv(path).as(Encoders.LONG()).collectAsList();
+    }
+
+    private Rows rows(String job) {
       if (job.equals("union")) {
         return new Rows(session, main.rdd().union(sibling.rdd()));
       }
@@ -83,7 +115,7 @@ final class GeneratedJobs {
     }
 
     /** With adaptive execution, a DataFrame's conversion to an RDD already runs its shuffles. */
-    private void build() {
+    void build() {
       JsonNode shuffles = spec.get("shuffles");
       Rows rows = new Rows(session, numbers(IDS, PARTITIONS).map(id -> id * SALTS));
       for (int depth = 0; depth <= shuffles.size(); depth++) {
@@ -109,8 +141,15 @@ final class GeneratedJobs {
     }
 
     private Rows cache(Rows rows, JsonNode cache) {
-      StorageLevel level = StorageLevel.fromString(cache.get("level").asText());
+      if (cache.get("has_keys").asBoolean()) {
+        rows = new Rows(session, rows.frame().selectExpr(WITH_KEY).as(Encoders.LONG()));
+      }
+      String name = cache.get("level").asText();
       String format = cache.get("format").asText();
+      if (name.endsWith("checkpoint")) {
+        return checkpoint(rows, name.startsWith("local"), format.equals("frame"));
+      }
+      StorageLevel level = StorageLevel.fromString(name);
       if (format.equals("frame")) {
         Dataset<Long> frame = rows.frame().persist(level);
         cleanups.add(frame::unpersist);
@@ -119,7 +158,27 @@ final class GeneratedJobs {
       return new Rows(session, cacheItems(rows.rdd(), level, format.equals("fragile"), cleanups));
     }
 
+    private Rows checkpoint(Rows rows, boolean isLocal, boolean isFrame) {
+      if (isFrame) {
+        Dataset<Long> frame = isLocal ? rows.frame().localCheckpoint() : rows.frame().checkpoint();
+        cleanups.add(() -> unpersistAncestors(frame.rdd()));
+        return new Rows(session, frame);
+      }
+      JavaRDD<Long> rdd = rows.rdd().map(row -> row);
+      if (isLocal) {
+        rdd.rdd().localCheckpoint();
+        cleanups.add(() -> rdd.unpersist(false));
+      } else {
+        rdd.checkpoint();
+      }
+      rdd.count();
+      return new Rows(session, rdd);
+    }
+
     private Rows salt(Rows rows, String kind) {
+      if (kind.equals("sum")) {
+        return new Rows(session, rows.frame().mapPartitions(summed(), Encoders.LONG()));
+      }
       if (kind.equals("keep")) {
         return rows;
       }
@@ -136,6 +195,27 @@ final class GeneratedJobs {
 
   private static MapFunction<Long, Long> salted(int salts) {
     return row -> row - row % SALTS + ThreadLocalRandom.current().nextInt(salts);
+  }
+
+  /** The last digits of the sum depend on the order in which the task has fetched its blocks. */
+  private static MapPartitionsFunction<Long, Long> summed() {
+    return input -> {
+      List<Long> rows = new ArrayList<>();
+      input.forEachRemaining(rows::add);
+      double sum = rows.stream().map(row -> Math.sqrt(row / SALTS)).reduce(0.0, Double::sum);
+      long salt = Double.doubleToLongBits(sum) % SALTS;
+      return rows.stream().map(row -> row - row % SALTS + salt).iterator();
+    };
+  }
+
+  /** A DataFrame can't release its local checkpoint, which would keep its executors. */
+  private static void unpersistAncestors(RDD<?> rdd) {
+    for (Iterator<RDD<?>> all = rdd.getNarrowAncestors().iterator(); all.hasNext(); ) {
+      RDD<?> ancestor = all.next();
+      if (ancestor.isLocallyCheckpointed()) {
+        ancestor.unpersist(false);
+      }
+    }
   }
 
   private static JavaRDD<Long> cacheItems(

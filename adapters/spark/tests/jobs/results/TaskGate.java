@@ -30,7 +30,9 @@ final class TaskGate {
     SparkConf conf = SparkEnv.get().conf();
     try (Socket socket =
         new Socket(conf.get("spark.driver.host"), conf.getInt("spark.gate.port", 0))) {
-      String arrival = label + " " + partition + " " + SparkEnv.get().executorId() + "\n";
+      long task = TaskContext.get() == null ? -1 : TaskContext.get().taskAttemptId();
+      String arrival =
+          label + " " + partition + " " + SparkEnv.get().executorId() + " " + task + "\n";
       socket.getOutputStream().write(arrival.getBytes(StandardCharsets.UTF_8));
       int mebibytes = new DataInputStream(socket.getInputStream()).readInt();
       if (mebibytes == CRASH) {
