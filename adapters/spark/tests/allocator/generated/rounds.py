@@ -65,6 +65,9 @@ def draw_faults(rng: random.Random) -> tuple[Fault, ...]:
 
 
 def draw_first_point(rng: random.Random, query: Query, fault: Fault) -> Point:
+    # Generated ids are at risk once a job has returned them.
+    if query.has_keys() and rng.random() < 0.7:
+        return Point(0, None)
     job = rng.randrange(len(query.jobs))
     if job > 0 and rng.random() < 0.7:
         return Point(job - 1, None)
