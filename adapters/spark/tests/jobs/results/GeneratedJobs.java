@@ -168,10 +168,12 @@ final class GeneratedJobs {
       if (isLocal) {
         rdd.rdd().localCheckpoint();
         cleanups.add(() -> rdd.unpersist(false));
+        rdd.count();
       } else {
-        rdd.checkpoint();
+        rdd.cache().checkpoint();
+        rdd.count();
+        rdd.unpersist(false);
       }
-      rdd.count();
       return new Rows(session, rdd);
     }
 

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -25,7 +26,9 @@ public final class Lineage {
   private static final int NO_SHUFFLE = -1;
 
   private long revision;
-  private boolean hasChanges;
+
+  /** The shuffles that have more than one version. */
+  private final Set<Integer> changed = new HashSet<>();
 
   /** The immutable state of some {@link Data} at one time. */
   public static final class Content {
@@ -64,7 +67,7 @@ public final class Lineage {
 
   /** Returns a number that changes whenever it matters that {@link #read} may return more. */
   public synchronized long revision() {
-    return hasChanges ? revision : 0;
+    return changed.isEmpty() ? 0 : revision;
   }
 
   public synchronized Content read(Data data) {
@@ -104,30 +107,33 @@ public final class Lineage {
       Content old = shuffle.content;
       replace(shuffle, old.version + 1, wasComplete ? Set.of(old) : old.inputs);
       shuffle.isRead = false;
-      hasChanges = true;
+      changed.add(shuffle.shuffle);
     }
   }
 
   /**
-   * Reduces the history of a complete checkpoint to the versions of the shuffles that still exist.
-   * The history of an iterative application would otherwise grow without a limit.
+   * Reduces the history of a complete checkpoint to the versions of the shuffles that still exist
+   * or have changed. The history of an iterative application would otherwise grow without a limit.
    */
   public synchronized void truncate(Data checkpoint, IntPredicate exists) {
     if (!checkpoint.isTruncated) {
       checkpoint.isTruncated = true;
-      Set<Content> versions = new HashSet<>();
+      Map<List<Integer>, Content> versions = new HashMap<>();
       for (Content input : traverse(checkpoint.content.inputs, any -> true)) {
-        if (input.data.shuffle != NO_SHUFFLE && exists.test(input.data.shuffle)) {
-          versions.add(new Content(new Data(input.data.shuffle), input.version, Set.of()));
+        int shuffle = input.data.shuffle;
+        if (shuffle != NO_SHUFFLE && (changed.contains(shuffle) || exists.test(shuffle))) {
+          versions.computeIfAbsent(
+              List.of(shuffle, input.version),
+              key -> new Content(new Data(shuffle), input.version, Set.of()));
         }
       }
-      replace(checkpoint, 0, versions);
+      replace(checkpoint, 0, Set.copyOf(versions.values()));
     }
   }
 
   /** Returns a shuffle of which the data would combine two versions if it got these inputs. */
   public synchronized OptionalInt findConflict(Data data, Set<Content> inputs) {
-    if (hasChanges) {
+    if (!changed.isEmpty()) {
       Map<Integer, Integer> versions = new HashMap<>();
       for (Content input : traverse(union(data.content.inputs, inputs), any -> true)) {
         int shuffle = input.data.shuffle;

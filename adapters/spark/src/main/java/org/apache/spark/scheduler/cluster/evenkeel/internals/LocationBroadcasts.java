@@ -93,13 +93,16 @@ public final class LocationBroadcasts extends BroadcastManager {
         spark.newBroadcast(value, isLocal, isSerializedOnly, type), type, 2 * bytes);
   }
 
-  /** Call this after a rollback: the old locations may name outputs that no task must read. */
+  /**
+   * Call this after a rollback: the old locations may name outputs that no task must read. Each
+   * destruction waits for the block manager master, so it runs on the timer.
+   */
   void destroyRetained() {
     List<Delayed<?>> all;
     synchronized (retained) {
       all = List.copyOf(retained);
     }
-    all.forEach(this::destroy);
+    timer.after(Duration.ZERO, () -> all.forEach(this::destroy));
   }
 
   private void retain(Delayed<?> replaced) {

@@ -1,6 +1,6 @@
 package org.apache.spark.scheduler.cluster.evenkeel.internals;
 
-import java.util.function.IntConsumer;
+import java.util.Set;
 import org.apache.spark.MapOutputTrackerMaster;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
@@ -76,10 +76,9 @@ public final class MigrationGuards {
     BlockManagerMaster master = sc.env().blockManager().master();
     UnpersistGuard unpersists =
         new UnpersistGuard(
-            sc.conf(), master.driverEndpoint(), () -> isAnyLeaving(backend), inputs::onUnpersisted);
+            sc.conf(), master.driverEndpoint(), () -> leaving(backend), inputs::onUnpersisted);
     master.driverEndpoint_$eq(unpersists);
-    IntConsumer onMoved = inputs::onMoved;
-    MasterReplies.Filter moves = reportMoves(onMoved.andThen(unpersists::onMoved));
+    MasterReplies.Filter moves = reportMoves(inputs, unpersists);
     MasterReplies.install(
         sc.env().rpcEnv(),
         endpoint -> withholdsObjects ? new ObjectGuard(endpoint).andThen(moves) : moves);
@@ -88,21 +87,24 @@ public final class MigrationGuards {
         new ResultGuard(sc.dagScheduler(), lineage, inputs, unpersists::isBeingRemoved));
   }
 
-  /** Reports the RDD of each cached block that the master tells a leaving executor to send. */
-  private static MasterReplies.Filter reportMoves(IntConsumer listener) {
+  /** Reports the RDD of each cached block that the master asks a leaving executor to send. */
+  private static MasterReplies.Filter reportMoves(StageInputs inputs, UnpersistGuard unpersists) {
     return (request, reply, send) -> {
       if (request instanceof GetReplicateInfoForRDDBlocks) {
+        String sender = ((GetReplicateInfoForRDDBlocks) request).blockManagerId().executorId();
         for (Object block : Scala.toList((scala.collection.Iterable<?>) reply)) {
-          listener.accept(((RDDBlockId) ((ReplicateBlock) block).blockId()).rddId());
+          int rdd = ((RDDBlockId) ((ReplicateBlock) block).blockId()).rddId();
+          inputs.onMoved(rdd);
+          unpersists.onMoved(rdd, sender);
         }
       }
       send.accept(reply);
     };
   }
 
-  private static boolean isAnyLeaving(CoarseGrainedSchedulerBackend backend) {
+  private static Set<String> leaving(CoarseGrainedSchedulerBackend backend) {
     synchronized (backend) {
-      return !backend.executorsPendingDecommission().isEmpty();
+      return Set.copyOf(Scala.toMap(backend.executorsPendingDecommission()).keySet());
     }
   }
 }

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
-import java.util.function.Consumer;
 import org.apache.spark.Dependency;
 import org.apache.spark.MapOutputTrackerMaster;
 import org.apache.spark.ShuffleDependency;
@@ -89,19 +88,20 @@ final class StageInputs {
 
   /** Any thread may call this. */
   void onMoved(int rdd) {
-    ifCached(rdd, lineage::onMoved);
+    cached(rdd).map(this::dataOf).ifPresent(lineage::onMoved);
   }
 
-  /** Any thread may call this, before Spark forgets the RDD. */
-  void onUnpersisted(int rdd) {
-    ifCached(rdd, lineage::clear);
+  /** Any thread may call this, before Spark forgets the RDD. A reliable checkpoint stays. */
+  void onUnpersisted(int id) {
+    cached(id)
+        .filter(rdd -> rdd.isLocallyCheckpointed() || !rdd.isCheckpointed())
+        .map(this::dataOf)
+        .ifPresent(lineage::clear);
   }
 
-  private void ifCached(int id, Consumer<Data> action) {
+  private Optional<RDD<?>> cached(int id) {
     Option<RDD<?>> rdd = sc.persistentRdds().get(id);
-    if (rdd.isDefined()) {
-      action.accept(dataOf(rdd.get()));
-    }
+    return rdd.isDefined() ? Optional.of(rdd.get()) : Optional.empty();
   }
 
   private Data dataOf(RDD<?> rdd) {

@@ -1,10 +1,11 @@
 package org.apache.spark.scheduler.cluster.evenkeel.internals;
 
+import java.util.Collections;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.apache.spark.SparkConf;
@@ -30,11 +31,11 @@ import scala.reflect.ClassTag;
 final class UnpersistGuard extends ForwardingEndpointRef {
   private static final ExecutionContext SAME_THREAD = ThreadUtils.sameThread();
 
-  private final BooleanSupplier isMigrating;
+  private final Supplier<Set<String>> leaving;
   private final IntConsumer onUnpersisted;
 
-  /** The RDDs of which a leaving executor has been told to send a block. */
-  private final Set<Integer> moved = ConcurrentHashMap.newKeySet();
+  /** The executors that the master has asked to send a block, by RDD. */
+  private final Map<Integer, Set<String>> senders = new ConcurrentHashMap<>();
 
   /** The RDD of each unfinished removal. Each request of a removal has Spark's RPC timeout. */
   private final Queue<Integer> removals = new ConcurrentLinkedQueue<>();
@@ -42,16 +43,16 @@ final class UnpersistGuard extends ForwardingEndpointRef {
   UnpersistGuard(
       SparkConf conf,
       RpcEndpointRef endpoint,
-      BooleanSupplier isMigrating,
+      Supplier<Set<String>> leaving,
       IntConsumer onUnpersisted) {
     super(conf, endpoint);
-    this.isMigrating = isMigrating;
+    this.leaving = leaving;
     this.onUnpersisted = onUnpersisted;
   }
 
   /** Call this on the master's thread, so that it precedes the reply to a later removal. */
-  void onMoved(int rdd) {
-    moved.add(rdd);
+  void onMoved(int rdd, String sender) {
+    senders.computeIfAbsent(rdd, id -> ConcurrentHashMap.newKeySet()).add(sender);
   }
 
   boolean isBeingRemoved(int rdd) {
@@ -67,15 +68,16 @@ final class UnpersistGuard extends ForwardingEndpointRef {
     }
     int rdd = ((RemoveRdd) message).rddId();
     onUnpersisted.accept(rdd);
-    boolean wasMigrating = isMigrating.getAsBoolean();
+    Set<String> leavingBefore = leaving.get();
     Supplier<Future<T>> request = () -> endpoint.ask(message, timeout, type);
     return request
         .get()
         .map(
-            first ->
-                moved.remove(rdd) && wasMigrating
-                    ? (T) repeat(rdd, (Future<?>) first, request)
-                    : first,
+            first -> {
+              Set<String> asked = senders.remove(rdd);
+              boolean isInTransit = asked != null && !Collections.disjoint(asked, leavingBefore);
+              return isInTransit ? (T) repeat(rdd, (Future<?>) first, request) : first;
+            },
             SAME_THREAD);
   }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.spark.scheduler.cluster.evenkeel.common.Lineage.Content;
@@ -99,6 +100,33 @@ final class LineageTest {
     moveAndChange();
     assertTrue(conflicts(new Data(), kept, random));
     assertFalse(conflicts(new Data(), forgotten, random));
+  }
+
+  @Test
+  void checkpointsKeepTheVersionsOfAChangedShuffleThatIsGone() {
+    Data before = new Data();
+    Data after = new Data();
+    compute(before, random);
+    moveAndChange();
+    compute(after, random);
+    lineage.truncate(before, shuffle -> false);
+    lineage.truncate(after, shuffle -> false);
+    assertTrue(conflicts(new Data(), before, after));
+  }
+
+  @Test
+  void theHistoryOfCheckpointsThatDependOnEachOtherDoesNotGrow() {
+    Data[] latest = {derived, derived};
+    for (int round = 0; round < 100; round++) {
+      Data checkpoint = new Data();
+      lineage.add(checkpoint, read(latest));
+      AtomicInteger entries = new AtomicInteger();
+      lineage.truncate(checkpoint, shuffle -> entries.incrementAndGet() > 0);
+      assertTrue(entries.get() <= 6, "each of the two inputs has three shuffles");
+      latest[round % 2] = checkpoint;
+    }
+    moveAndChange();
+    assertTrue(conflicts(new Data(), latest[0], random));
   }
 
   @Test

@@ -9,7 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.spark.MapOutputTrackerMaster;
 import org.apache.spark.SparkConf;
@@ -37,7 +40,7 @@ final class RollbackGuardTest {
       new LocationBroadcasts(conf, new CountingBroadcasts(), new Timer("test", () -> false), true);
   private final MapOutputTrackerMaster tracker = new MapOutputTrackerMaster(conf, broadcasts, true);
   private final Lineage lineage = new Lineage();
-  private int destroyedBroadcasts;
+  private final BlockingQueue<Thread> destroyers = new LinkedBlockingQueue<>();
 
   @BeforeEach
   void install() {
@@ -147,9 +150,11 @@ final class RollbackGuardTest {
     broadcasts.newBroadcast("locations", true, false, ClassTag$.MODULE$.AnyRef()).destroy();
     assertTrue(migrate(7));
     tracker.removeOutputsOnExecutor("1");
-    assertEquals(0, destroyedBroadcasts);
+    assertEquals(0, destroyers.size());
     rollBack();
-    assertEquals(1, destroyedBroadcasts);
+    // The retention alone would last longer.
+    Thread destroyer = destroyers.poll(25, TimeUnit.SECONDS);
+    assertTrue(destroyer != null && destroyer != Thread.currentThread());
   }
 
   @Test
@@ -158,9 +163,9 @@ final class RollbackGuardTest {
     for (int count = 0; count < 5; count++) {
       broadcasts.newBroadcast(locations, true, false, ClassTag$.MODULE$.AnyRef()).destroy();
     }
-    assertEquals(0, destroyedBroadcasts);
+    assertEquals(0, destroyers.size());
     broadcasts.trim(Timer.nowMs() + 10_000);
-    assertEquals(3, destroyedBroadcasts);
+    assertEquals(3, destroyers.size());
   }
 
   @Test
@@ -273,7 +278,7 @@ final class RollbackGuardTest {
 
         @Override
         public void doDestroy(boolean isBlocking) {
-          destroyedBroadcasts++;
+          destroyers.add(Thread.currentThread());
         }
       };
     }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.apache.spark.SparkConf;
 import org.apache.spark.rpc.RpcTimeout;
 import org.apache.spark.storage.BlockId;
@@ -29,13 +30,12 @@ final class UnpersistGuardTest {
   private final SparkConf conf = new SparkConf(false);
   private final List<Promise<Object>> removals = new ArrayList<>();
   private final List<Integer> unpersisted = new ArrayList<>();
-  private boolean isMigrating = true;
   private final UnpersistGuard guard =
-      new UnpersistGuard(conf, new Master(), () -> isMigrating, unpersisted::add);
+      new UnpersistGuard(conf, new Master(), () -> Set.of("leaving"), unpersisted::add);
 
   @Test
   void anRddInTransitIsRemovedAgainBeforeABlockingCallReturns() {
-    guard.onMoved(RDD);
+    guard.onMoved(RDD, "leaving");
     Future<?> done = unpersist();
     assertEquals(1, removals.size());
     removals.get(0).failure(new IOException("the sender has exited"));
@@ -48,10 +48,9 @@ final class UnpersistGuardTest {
 
   @Test
   void anyOtherRddIsRemovedOnce() {
-    guard.onMoved(RDD + 1);
+    guard.onMoved(RDD + 1, "leaving");
     unpersist();
-    isMigrating = false;
-    guard.onMoved(RDD);
+    guard.onMoved(RDD, "gone");
     unpersist();
     assertFalse(guard.isBeingRemoved(RDD));
     List.copyOf(removals).forEach(removal -> removal.success("removed"));
@@ -62,7 +61,7 @@ final class UnpersistGuardTest {
   @Test
   @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void theSchedulersLookupDoesNotWaitForARemoval() {
-    guard.onMoved(RDD);
+    guard.onMoved(RDD, "leaving");
     unpersist();
     BlockId[] blocks = {new RDDBlockId(RDD, 0)};
     assertEquals("locations", ask(new GetLocationsMultipleBlockIds(blocks)));
