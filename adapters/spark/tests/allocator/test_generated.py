@@ -36,7 +36,17 @@ def describe(result):
 
 
 class Comparison(skips.TestCase):
-    """A subclass names its `variant`, and defines `adapt` and `judge`."""
+    """A subclass names its `variant`, and can change the rounds and the outcomes that need a reference."""
+
+    def adapt(self, drawn):
+        return drawn
+
+    def remove_allowed_refusals(self, _drawn, _result):
+        pass
+
+    def must_be_right(self, drawn, _result):
+        """Returns whether the result fails the test, whatever Spark alone does."""
+        return not drawn.faults
 
     def compare(self):
         """Fails if an outcome is not allowed. Returns the counts of events."""
@@ -65,7 +75,8 @@ class Comparison(skips.TestCase):
                 print(f"seed {drawn.seed}: {kinds} in {time.monotonic() - started:.0f} s", *found, sep="\n  ", file=sys.stderr)
                 for result in results:
                     runner.counts["cases whose random rows moved before a crash"] += result.has_moved_random_rows()
-                    if not drawn.faults or self.judge(drawn, result) == "wrong":
+                    self.remove_allowed_refusals(drawn, result)
+                    if self.must_be_right(drawn, result):
                         problems += describe(result)
                     elif result.outcomes:
                         suspects.append((drawn.without_scale_in("pause"), result))
@@ -85,9 +96,6 @@ class Defaults(Comparison):
     def adapt(self, drawn):
         return drawn.without_scale_in("evict")
 
-    def judge(self, _drawn, _result):
-        """Excuses nothing."""
-
     def test_spark_alone_has_each_outcome(self):
         counts = self.compare()
         self.assertGreater(counts["jobs: right"], counts["cases"])
@@ -96,20 +104,18 @@ class Defaults(Comparison):
 class Options(Comparison):
     variant = "options"
 
-    def adapt(self, drawn):
-        return drawn
-
-    def judge(self, drawn, result):
-        """Removes the allowed refusals. Returns `wrong` if even Spark alone can't excuse another outcome."""
-        query = result.case.query
-        if any(shuffle.is_random() or shuffle.salt == "sum" for shuffle in query.shuffles):
+    def remove_allowed_refusals(self, drawn, result):
+        if drawn.faults and any(shuffle.is_random() or shuffle.salt == "sum" for shuffle in result.case.query.shuffles):
             result.outcomes.pop(SPARK_REFUSES, None)
             if any(fault.kind != "crash" for fault in drawn.faults):
                 result.outcomes.pop(EVENKEEL_REFUSES, None)
+
+    def must_be_right(self, drawn, result):
+        query = result.case.query
         # Spark's own decommissioning changes fragile objects.
         is_fragile = drawn.setup.decommissions and query.cache and query.cache.format == "fragile"
         has_wrong_rows = {"missing or repeated ids", "branches with different salts"} & set(result.outcomes)
-        return "wrong" if has_wrong_rows and result.has_moved_random_rows() and not is_fragile else None
+        return not drawn.faults or (has_wrong_rows and result.has_moved_random_rows() and not is_fragile)
 
     def test_no_move_causes_a_wrong_result(self):
         counts = self.compare()
