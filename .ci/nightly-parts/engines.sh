@@ -8,7 +8,7 @@ package=(--locked -p evenkeel-testing --features turmoil)
 
 search_runtime() {
   RUNTIME_SEEDS=$((round * 10000))..$(((round + 1) * 10000)) \
-    cargo test "${package[@]}" --profile search --test outside runtime:: -- --nocapture
+    cargo test "${package[@]}" --profile search --test integration runtime:: -- --nocapture
 }
 
 search_kube_cluster() {
@@ -18,7 +18,7 @@ search_kube_cluster() {
 
 # The flag changes every crate, so this build has its own directory.
 test_with_tokio_seed() {
-  RUSTFLAGS='--cfg tokio_unstable' cargo test "${package[@]}" --target-dir target/tokio-unstable --test outside determinism::
+  RUSTFLAGS='--cfg tokio_unstable' cargo test "${package[@]}" --target-dir target/tokio-unstable --test integration determinism::
 }
 
 step lint cargo clippy "${package[@]}" --all-targets -- -D warnings
@@ -26,7 +26,7 @@ step runtime search_runtime
 step kube search_kube_cluster
 step jobs cargo run "${package[@]}" --profile search --example jobs 2000
 step network cargo run "${package[@]}" --profile search --example network 500
-step workers env WORKERS_SEEDS=2000 cargo test "${package[@]}" --profile search --test outside workers::
+step workers env WORKERS_SEEDS=2000 cargo test "${package[@]}" --profile search --test integration workers::
 step wordcount env WORDCOUNT_SEEDS=1000 cargo test --locked -p wordcount --profile search --test simulation -- --nocapture
 step planted cargo test "${package[@]}" --profile search --test planted -- --ignored --nocapture
 step tokio-seed test_with_tokio_seed

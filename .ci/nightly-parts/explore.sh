@@ -9,7 +9,7 @@ explore() {
 }
 
 build_simulator
-step tests cargo test --locked -p evenkeel-sim --test outside -- --ignored
+step tests cargo test --locked -p evenkeel-sim --test integration -- --ignored
 explore --targets 2 --faults 2
 explore --targets 2 --faults 1 --crashes 1
 explore --targets 2 --faults 1 --engine registering

@@ -23,6 +23,6 @@ search pool 1000000 100000 --faults pool --no-oracle
 search workers 100000 10000 --faults workers --no-oracle
 
 # The operator, the owner that expires, and the wrapper for back ends. This rebuilds the simulator with another feature, so it comes last.
-OPERATOR_SEEDS=$((round * 10000))..$(((round + 1) * 10000)) cargo test --locked --profile search -p evenkeel-sim --test outside operator::
-EXPIRY_SEEDS=$((round * 10000))..$(((round + 1) * 10000)) cargo test --locked --profile search -p evenkeel-sim --test outside expiry::
-BACKEND_SEEDS=$((round * 10000))..$(((round + 1) * 10000)) cargo test --locked --profile search -p evenkeel-sim --test outside backend::
+OPERATOR_SEEDS=$((round * 10000))..$(((round + 1) * 10000)) cargo test --locked --profile search -p evenkeel-sim --test integration operator::
+EXPIRY_SEEDS=$((round * 10000))..$(((round + 1) * 10000)) cargo test --locked --profile search -p evenkeel-sim --test integration expiry::
+BACKEND_SEEDS=$((round * 10000))..$(((round + 1) * 10000)) cargo test --locked --profile search -p evenkeel-sim --test integration backend::

@@ -7,10 +7,10 @@ run_tests() { cargo test --locked --package evenkeel-shared --package evenkeel-c
 
 [[ $1 != @(cli|docs) ]] || install_packages promtool=prometheus
 case $1 in
-  core) run_tests --package evenkeel-core --package evenkeel-sim --test outside ;;
+  core) run_tests --package evenkeel-core --package evenkeel-sim --test integration ;;
   library)
     run_tests --package=evenkeel{,-api,-port,-runtime,-store,-fake,-process,-backend,-kube,-kube-events} \
-      --package=evenkeel-{file,timeline,http,driver,operator,conformance} --lib --test={outside,wire,process,page,conformance,lives}
+      --package=evenkeel-{file,timeline,http,driver,operator,conformance} --lib --test={integration,wire,process,page,conformance,lives}
     ;;
   cli) run_tests --package evenkeel-import ;;
   docs)

@@ -269,7 +269,7 @@ fn causes_page_is_up_to_date() {
             .expect("docs/reference/causes.md should be writable");
     }
     let command =
-        "EVENKEEL_WRITE=1 cargo test -p evenkeel-core --test outside causes_page_is_up_to_date";
+        "EVENKEEL_WRITE=1 cargo test -p evenkeel-core --test integration causes_page_is_up_to_date";
     assert!(
         std::fs::read_to_string(file).expect("docs/reference/causes.md") == generated,
         "docs/reference/causes.md is out of date; regenerate it with: {command}"

@@ -1,16 +1,16 @@
 //! Test cases: the initial state and the timed events of a simulation run, as data.
 
+mod event;
 mod file;
-mod happening;
 mod kinds;
 mod termination;
 
-pub(crate) use file::first_line;
-pub use file::{ExpectedViolation, ParseError};
-pub use happening::{
+pub use event::{
     EngineFault, Event, ExecutorReport, ForeignPod, Happening, PodFault, RequestFault, SpecChange,
     Verb,
 };
+pub(crate) use file::first_line;
+pub use file::{ExpectedViolation, ParseError};
 pub use kinds::Kind;
 pub use termination::Termination;
 
