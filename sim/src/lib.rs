@@ -19,6 +19,7 @@
 #[cfg(feature = "backend")]
 pub mod backend;
 pub mod check;
+pub mod cluster_fault;
 pub mod coverage;
 pub mod engine;
 pub mod expiry;

@@ -2,12 +2,13 @@
 
 use crate::{
     Report,
+    cluster_fault::ON_DEMAND,
     coverage::Coverage,
     engine::EngineBehavior,
     engine::{self, Engine},
     invariants::{Checker, Violation},
     recorder::Recorder,
-    simulation::{FleetSummary, ON_DEMAND, Setup, Simulation},
+    simulation::{FleetSummary, Setup, Simulation},
     test_case::{Event, GroupSpec, Happening, SpecChange, TEMPLATE_MEMORY, TestCase},
 };
 use evenkeel::{

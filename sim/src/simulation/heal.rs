@@ -1,11 +1,10 @@
 //! The final phase of a run: heals all faults, waits for the fleet to converge, and checks the
 //! result.
 
-use super::{Simulation, inject::permission_for, network::ScheduledEvent};
+use super::{Simulation, network::ScheduledEvent};
 use crate::{
     coverage::Coverage,
     invariants::{ConvergedFleet, Fact, Violation, unconverged_reason},
-    test_case::Verb,
 };
 use evenkeel::{
     api::labels,
@@ -82,24 +81,7 @@ impl Simulation {
             }
         }
         self.remove_unlabeled_pods();
-        self.world.set_scheduler(true);
-        self.world.set_quota(None);
-        self.world.heal();
-        let baseline = self.setup.world.fault_profile.clone();
-        self.world.set_fault_profile(baseline);
-        for verb in [
-            Verb::Create,
-            Verb::Delete,
-            Verb::Patch,
-            Verb::Claim,
-            Verb::List,
-            Verb::Watch,
-            Verb::Lease,
-        ] {
-            if let Some((kind, api_verb)) = permission_for(verb) {
-                self.world.permit(kind, api_verb);
-            }
-        }
+        self.injector.heal(&mut self.world);
     }
 
     /// Force-deletes pods that lack the fleet label, since no controller can discover them.
@@ -115,7 +97,7 @@ impl Simulation {
             .map(|pod| (*pod.metadata.name).into())
             .collect();
         for name in unlabeled {
-            self.force_delete(&name);
+            self.try_world(|world| world.delete_by_force(&name));
         }
     }
 

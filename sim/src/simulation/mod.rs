@@ -14,10 +14,11 @@ mod watches;
 
 use crate::{
     Report,
+    cluster_fault::{ClusterFault, Injector},
     engine::{Engine, EngineContext},
     invariants::{Checker, Fact},
     recorder::{Recorder, Step},
-    test_case::Event,
+    test_case::{Event, PodFault},
 };
 use evenkeel::{
     api::{
@@ -35,7 +36,7 @@ use evenkeel::{
 };
 use evenkeel_runtime::RequestMaker;
 pub use heal::FleetSummary;
-pub(crate) use inject::ON_DEMAND;
+use inject::FaultTimer;
 use network::{Network, ScheduledEvent};
 use process::Process;
 use siphasher::sip128::{Hasher128, SipHasher13};
@@ -74,6 +75,7 @@ pub struct Simulation {
     setup: Setup,
     requests: RequestMaker,
     world: World,
+    injector: Injector,
     /// The running controller processes. The engine is connected to the last one.
     processes: Vec<Process>,
     process_count: u32,
@@ -93,7 +95,6 @@ pub struct Simulation {
     /// registered.
     false_registrations: BTreeSet<ExecutorId>,
     owners: u32,
-    spare_nodes: u32,
     broken_groups: BTreeSet<Group>,
     /// When each process last wrote the Lease. `None` stands for a holder outside the simulation.
     lease_writes: BTreeMap<Option<u32>, Time>,
@@ -156,6 +157,7 @@ impl Simulation {
             rng: fastrand::Rng::with_seed(setup.world.fault_profile.seed),
             network: Network::default(),
             dispatched_revision: world.revision(),
+            injector: Injector::new(&world, setup.fleet.clone()),
             world,
             processes: Vec::new(),
             process_count: 0,
@@ -166,7 +168,6 @@ impl Simulation {
             running: BTreeSet::new(),
             false_registrations: BTreeSet::new(),
             owners: 0,
-            spare_nodes: 0,
             broken_groups: BTreeSet::new(),
             lease_writes: BTreeMap::new(),
             short_lifetime: None,
@@ -391,19 +392,16 @@ impl Simulation {
                     .short_lifetime
                     .filter(|(_, until)| is_starting && now < *until)
                 {
-                    let timer = inject::FaultTimer::ExecutorCompletes(view.name.clone());
-                    self.schedule(now.after(lifetime), ScheduledEvent::FaultTimer(timer));
+                    let fault = ClusterFault::Pod(view.name.clone(), PodFault::Completes);
+                    self.set_fault_timer(lifetime, FaultTimer::Start(fault));
                 }
                 let limit = view.memory.map_or(u64::MAX, |memory| memory.limit);
                 let required_memory = self
                     .required_memory
                     .filter(|(_, until)| is_starting && now < *until);
                 if required_memory.is_some_and(|(required, _)| limit < required) {
-                    let timer = inject::FaultTimer::ExecutorOom(view.name.clone());
-                    self.schedule(
-                        now.after(inject::OOM_DELAY),
-                        ScheduledEvent::FaultTimer(timer),
-                    );
+                    let fault = ClusterFault::Pod(view.name.clone(), PodFault::OutOfMemory);
+                    self.set_fault_timer(inject::OOM_DELAY, FaultTimer::Start(fault));
                 }
                 let group = view.labels.group.clone();
                 self.update_connection(executor, group, is_running);

@@ -34,6 +34,18 @@ pub enum Verb {
     Lease,
 }
 
+impl Verb {
+    pub(crate) const ALL: [Self; 7] = [
+        Self::Create,
+        Self::Delete,
+        Self::Patch,
+        Self::Claim,
+        Self::List,
+        Self::Watch,
+        Self::Lease,
+    ];
+}
+
 /// A fault that affects a single API request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

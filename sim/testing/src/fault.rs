@@ -144,6 +144,11 @@ impl Variant {
                         downtime: back,
                     })
                 }
+                // An engine's fleet may be so small that a share of its pods is none.
+                (_, Event::SlowStart { lasts, .. }) => Effect::Plain(Event::SlowStart {
+                    percent: 100,
+                    lasts,
+                }),
                 (_, event) => Effect::Plain(event),
             };
             (it.at, effect)

@@ -15,6 +15,7 @@ use evenkeel::{
     core::Name,
     fake::{FaultProfile, Stopping, World, WorldConfig},
 };
+use evenkeel_sim::cluster_fault::Injector;
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -40,6 +41,7 @@ pub(crate) struct State {
     pub pods_changed: bool,
     /// The UIDs of the pods that were removed while their containers ran.
     pub orphans: BTreeSet<String>,
+    pub injector: Injector,
     pub faults: ActiveFaults,
     pub silences: Silences,
     /// Whether the hosts have a simulated network, in which single links can be cut.
@@ -114,6 +116,7 @@ impl State {
             fleet: simulation.fleet.clone(),
             seen_revision: world.revision(),
             seen_signals: world.signals(),
+            injector: Injector::new(&world, simulation.fleet.clone()),
             world,
             manifests: BTreeMap::new(),
             driver: None,

@@ -1,4 +1,5 @@
-//! Applies faults to the cluster and the driver, ends them, and describes what they did.
+//! Chooses the victims of faults, times their ends, and describes what they did. The simulator's
+//! `Injector` applies those of the cluster.
 
 mod crash;
 mod silence;
@@ -15,9 +16,12 @@ use crate::{
 use evenkeel::{
     Span, Time,
     api::pod::Pod,
-    fake::{self, Disruption, Exit, FaultProfile, Percent, Quota, World},
+    fake::{self, World},
 };
-use evenkeel_sim::test_case::{Event, PodFault, RequestFault, Verb};
+use evenkeel_sim::{
+    cluster_fault::ClusterFault,
+    test_case::{Event, PodFault, RequestFault, Verb},
+};
 use std::{collections::BTreeMap, sync::Arc};
 
 /// The faults that have not ended, or that wait for a request.
@@ -142,33 +146,24 @@ impl State {
         let duration = seconds(event.lasts().0);
         Some(match *event {
             Event::Pod { pod, fate } => self.apply_to_pod(pod, fate)?,
-            Event::Quota { pods, lasts } => {
-                self.world.set_quota(Some(Quota {
-                    name: "pods".to_owned(),
-                    pods: Some(pods),
-                    ..Quota::default()
-                }));
-                self.end_after("quota", lasts, |world| world.set_quota(None));
+            Event::Quota { pods, .. } => {
+                self.start_event("quota", event)?;
                 format!("a quota limits the number of pods to {pods} for {duration}")
             }
-            Event::Unschedulable(lasts) => {
-                self.world.set_scheduler(false);
-                self.end_after("scheduler", lasts, |world| world.set_scheduler(true));
+            Event::Unschedulable(_) => {
+                self.start_event("scheduler", event)?;
                 format!("no pod is scheduled for {duration}")
             }
-            Event::SlowStart { lasts, .. } => {
-                self.world.set_slowness(10);
-                self.end_after("slowness", lasts, |world| world.set_slowness(1));
+            Event::SlowStart { .. } => {
+                self.start_event("slowness", event)?;
                 format!("pods start ten times as slowly for {duration}")
             }
             Event::Outage(lasts) => {
-                self.world.set_reachable(false);
-                self.end_after("outage", lasts, |world| world.set_reachable(true));
+                self.start_fault("outage", ClusterFault::Unreachable, lasts);
                 format!("the API server is unreachable for {duration}")
             }
             Event::Storm { percent, lasts } => {
-                set_api_errors(&mut self.world, percent);
-                self.end_after("errors", lasts, |world| set_api_errors(world, 0));
+                self.start_fault("errors", ClusterFault::ApiErrors(percent), lasts);
                 format!("{percent}% of the API requests fail for {duration}")
             }
             Event::WatchClose => {
@@ -190,7 +185,7 @@ impl State {
             Event::Pause(lasts) => {
                 // A second pause would outlast the end of the faults.
                 (self.driver.is_some() && !self.is_driver_paused()).then_some(())?;
-                self.end_after("pause", lasts, |_| {});
+                self.end_after("pause", lasts, None);
                 self.each_fleet(|fleet| fleet.checks.duties.extend(lasts));
                 format!("the driver is frozen for {duration}")
             }
@@ -202,8 +197,20 @@ impl State {
         })
     }
 
-    /// Calls `undo` when the last of the overlapping faults with this name ends.
-    fn end_after(&mut self, name: &'static str, duration: Span, undo: fn(&mut World)) {
+    fn start_event(&mut self, name: &'static str, event: &Event) -> Option<()> {
+        let (fault, duration) = ClusterFault::from_event(event)?;
+        self.start_fault(name, fault, duration?);
+        Some(())
+    }
+
+    fn start_fault(&mut self, name: &'static str, fault: ClusterFault, duration: Span) {
+        self.injector.start(&mut self.world, &fault);
+        self.end_after(name, duration, Some(fault));
+    }
+
+    /// Keeps the condition with this name active for at least `duration`. The cluster's `fault` ends
+    /// with the last of the overlapping conditions.
+    fn end_after(&mut self, name: &'static str, duration: Span, fault: Option<ClusterFault>) {
         let at = self.now().after(duration);
         let end = self.faults.ends.entry(name).or_insert(at);
         *end = at.max(*end);
@@ -211,7 +218,9 @@ impl State {
             if state.faults.ends.get(name) == Some(&at) {
                 state.faults.ends.remove(name);
                 state.pods_changed = true;
-                undo(&mut state.world);
+                if let Some(fault) = fault {
+                    state.injector.end(&mut state.world, &fault);
+                }
             }
         });
     }
@@ -230,36 +239,20 @@ impl State {
 
     fn apply_to_pod(&mut self, index: u32, fault: PodFault) -> Option<String> {
         let pod = self.running_pod(index)?;
-        let (name, world) = (&pod.metadata.name, &mut self.world);
-        let (result, what) = match fault {
-            PodFault::Fails(code) => (
-                world.kill_container(name, code, None),
-                format!("crashes with exit code {code}"),
-            ),
-            PodFault::OutOfMemory => (
-                world.end_container(name, &Exit::out_of_memory()),
-                "runs out of memory".to_owned(),
-            ),
+        let what = match fault {
+            PodFault::Fails(code) => &format!("crashes with exit code {code}"),
+            PodFault::OutOfMemory => "runs out of memory",
             _ if pod.metadata.deletion_timestamp.is_some() => return None,
-            PodFault::Evicted => (
-                world.disrupt(name, Disruption::Eviction),
-                "is evicted".to_owned(),
-            ),
-            PodFault::Preempted => (
-                world.disrupt(name, Disruption::Preemption),
-                "is preempted".to_owned(),
-            ),
-            PodFault::StrangerDeletes => (
-                world.delete_as_other_client(name).map(drop),
-                "is deleted by another client".to_owned(),
-            ),
-            PodFault::StrangerForces => (
-                world.delete_by_force(name).map(drop),
-                "is deleted by force".to_owned(),
-            ),
+            PodFault::Evicted => "is evicted",
+            PodFault::Preempted => "is preempted",
+            PodFault::StrangerDeletes => "is deleted by another client",
+            PodFault::StrangerForces => "is deleted by force",
             _ => unreachable!("no kind of fault generates {fault:?}"),
         };
-        result.ok().map(|()| format!("pod {name} {what}"))
+        let name = pod.metadata.name.as_str();
+        let fault = ClusterFault::Pod(name.into(), fault);
+        let has_effect = self.injector.start(&mut self.world, &fault);
+        has_effect.then(|| format!("pod {name} {what}"))
     }
 
     fn take_lease(&mut self) -> Option<()> {
@@ -329,11 +322,4 @@ fn effect_of(fault: RequestFault) -> (RequestEffect, String) {
     };
     let (delay, error) = (Span(0), Some(error));
     (RequestEffect { delay, error }, what)
-}
-
-fn set_api_errors(world: &mut World, percent: u8) {
-    world.set_fault_profile(FaultProfile {
-        api_errors: Percent::new(percent),
-        ..world.fault_profile().clone()
-    });
 }

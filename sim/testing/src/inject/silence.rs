@@ -6,6 +6,7 @@ use crate::{
     trace::seconds,
 };
 use evenkeel::{Span, Time, api::pod::Pod};
+use evenkeel_sim::cluster_fault::ClusterFault;
 use fastrand::Rng;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -60,7 +61,6 @@ pub(crate) struct Silences {
     pub frozen_hosts: BTreeSet<String>,
     /// Each cut by its number.
     pub cuts: BTreeMap<usize, Cut>,
-    spare_nodes: u32,
 }
 
 impl Silence {
@@ -163,7 +163,7 @@ impl State {
                     Direction::Outgoing => (&[REQUESTS], "from the driver to"),
                     Direction::Incoming => (&[RESPONSES], "to the driver from"),
                 };
-                (names.iter()).for_each(|name| self.end_after(name, lasts, |_| {}));
+                (names.iter()).for_each(|name| self.end_after(name, lasts, None));
                 format!("for {duration}, no message passes {what} the API server")
             }
         })
@@ -194,31 +194,31 @@ impl State {
         Some((pod.spec.node_name.clone()?, pods))
     }
 
-    /// Stops the node's kubelet, and deletes its Node object if `is_deleted` is set.
-    fn take_node_down(&mut self, node: &str, is_deleted: bool) {
-        match is_deleted {
-            true => self.world.lose_node(node),
-            false => self.world.silence_node(node),
+    /// Stops the node's kubelet, and returns the fault, which the caller ends.
+    fn take_node_down(&mut self, node: &str, is_deleted: bool, returns: bool) -> ClusterFault {
+        let fault = ClusterFault::NodeDown {
+            node: node.into(),
+            is_deleted,
+            returns,
         };
+        self.injector.start(&mut self.world, &fault);
+        fault
     }
 
     fn kill_node(&mut self, node: String, is_deleted_now: bool, replaced_at: Time) {
-        self.take_node_down(&node, is_deleted_now);
-        self.silences.dead_nodes.insert(node.clone());
+        let fault = self.take_node_down(&node, is_deleted_now, false);
+        self.silences.dead_nodes.insert(node);
         self.set_timer(replaced_at, move |state| {
-            state.world.lose_node(&node);
-            state.silences.spare_nodes += 1;
-            let name = format!("spare-{}", state.silences.spare_nodes);
-            state.world.add_node(&name);
+            state.injector.end(&mut state.world, &fault);
         });
     }
 
     fn disconnect_node(&mut self, node: String, is_deleted: bool, returns_at: Time) {
-        self.take_node_down(&node, is_deleted);
+        let fault = self.take_node_down(&node, is_deleted, true);
         self.silences.unreachable_nodes.insert(node.clone());
         self.heal_at(returns_at, move |state| {
             state.silences.unreachable_nodes.remove(&node);
-            state.world.return_node(&node);
+            state.injector.end(&mut state.world, &fault);
             state.record(format!("node {node} is back"));
         });
     }

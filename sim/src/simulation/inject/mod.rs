@@ -1,0 +1,62 @@
+//! Injects the events of a test case into a running simulation. Each module applies the events of
+//! one topic.
+
+mod cluster;
+mod engine;
+mod network;
+mod pods;
+mod process;
+
+pub(super) use pods::OOM_DELAY;
+pub(super) use process::{CrashPoint, CrashTrigger};
+
+use super::{Simulation, network::ScheduledEvent};
+use crate::{cluster_fault::ClusterFault, test_case::Event};
+use evenkeel::{core::Span, fake::World};
+
+/// A scheduled follow-up to an injected fault.
+#[derive(Clone, Debug)]
+pub(super) enum FaultTimer {
+    Start(ClusterFault),
+    End(ClusterFault),
+    /// The engine sends its delayed state to this process.
+    SendEngineState(u32),
+    /// The driver adds the owner to objects that lost it.
+    RestoreOwner,
+}
+
+impl Simulation {
+    pub(super) fn apply_event(&mut self, event: &Event) {
+        let is_applied = self.apply_network_event(event)
+            || self.apply_cluster_event(event)
+            || self.apply_pod_event(event)
+            || self.apply_process_event(event)
+            || self.apply_engine_event(event);
+        assert!(is_applied, "no module applies {event:?}");
+    }
+
+    pub(super) fn set_fault_timer(&mut self, delay: Span, timer: FaultTimer) {
+        let at = self.world.now().after(delay);
+        self.schedule(at, ScheduledEvent::FaultTimer(timer));
+    }
+
+    pub(super) fn on_fault_timer(&mut self, timer: FaultTimer) {
+        match timer {
+            FaultTimer::Start(fault) => self.start_fault(fault, None),
+            FaultTimer::End(fault) => self.end_fault(&fault),
+            FaultTimer::SendEngineState(serial) => self.send_engine_state(serial),
+            FaultTimer::RestoreOwner => {
+                if let Some(owner) = &self.requests.owner {
+                    self.world.restore_owner(&self.setup.fleet, owner);
+                }
+            }
+        }
+        self.sync_pod_changes();
+    }
+
+    /// Applies a change to the fake cluster and ignores errors, such as a pod that no longer
+    /// exists.
+    pub(super) fn try_world<T, E>(&mut self, act: impl FnOnce(&mut World) -> Result<T, E>) {
+        drop(act(&mut self.world));
+    }
+}
