@@ -18,6 +18,7 @@
 
 #[cfg(feature = "backend")]
 pub mod backend;
+pub mod case_file;
 pub mod check;
 pub mod cluster_fault;
 pub mod coverage;

@@ -1,7 +1,7 @@
 //! Counterexample paths: replaying, shrinking, and reading and writing them as text.
 
 use super::{Choice, Scope, liveness::ConvergingStates, state::State};
-use crate::{invariants::Violation, recorder::Recorder, test_case::first_line};
+use crate::{case_file::first_line, invariants::Violation, recorder::Recorder};
 use evenkeel::core::Time;
 use serde::Deserialize;
 use std::{fmt::Write, sync::Arc};

@@ -5,12 +5,11 @@ mod file;
 mod kinds;
 mod termination;
 
+pub use crate::case_file::{ExpectedViolation, FORMAT, ParseError};
 pub use event::{
     EngineFault, Event, ExecutorReport, ForeignPod, Happening, PodFault, RequestFault, SpecChange,
     Verb,
 };
-pub(crate) use file::first_line;
-pub use file::{ExpectedViolation, ParseError};
 pub use kinds::Kind;
 pub use termination::Termination;
 
@@ -18,9 +17,6 @@ use crate::engine::EngineBehavior;
 use evenkeel::core::{Config, Group, Span, Time, input::Shutdown};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-
-/// Version of the test case file format that this release reads and writes.
-pub const FORMAT: u32 = 1;
 
 /// The memory limit in the pod template of every test case, in bytes.
 pub(crate) const TEMPLATE_MEMORY: u64 = 1 << 30;
