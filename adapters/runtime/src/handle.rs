@@ -31,7 +31,10 @@ use std::{
     task::{Context, Poll},
     time::Duration,
 };
-use tokio::{sync::mpsc, task::JoinHandle};
+use tokio::{
+    sync::mpsc,
+    task::{AbortHandle, JoinHandle},
+};
 
 /// A running fleet. Dropping it deletes the executors, unless they are
 /// [meant to outlive the driver](crate::FleetBuilder::on_drop).
@@ -42,6 +45,7 @@ pub struct Running {
     /// The fleet's events. Every notice is delivered exactly once, in order.
     pub events: Events,
     end: Completion,
+    task: AbortHandle,
 }
 
 /// A future for the fleet's result, which any number of tasks can await.
@@ -53,6 +57,7 @@ impl Running {
         events: Events,
         task: JoinHandle<Result<(), RunError>>,
     ) -> Self {
+        let abort_handle = task.abort_handle();
         let end = task.map(|ended| {
             ended.unwrap_or_else(|error| Err(RunError::Panicked(panic_message(error))))
         });
@@ -60,7 +65,14 @@ impl Running {
             handle,
             events,
             end: end.boxed().shared(),
+            task: abort_handle,
         }
+    }
+
+    /// Cancels the fleet's task without a shutdown, so that a simulation can crash a driver.
+    #[doc(hidden)]
+    pub fn abort(&self) {
+        self.task.abort();
     }
 
     /// Waits until the fleet has ended, after a [`Handle::shutdown`]. Cancellation-safe.

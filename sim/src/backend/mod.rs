@@ -1,7 +1,7 @@
-//! Simulates a fleet on a back end: the production controller and the production
+//! Simulates a fleet on a back end: the production runtime and the production
 //! [`BackendCluster`](evenkeel::backend::BackendCluster), on a batch scheduler or a cloud with faults.
 //!
-//! The wrapper is async, so a run uses a single-threaded tokio runtime with a virtual clock. A seed
+//! Both are async, so a run uses a single-threaded tokio runtime with a virtual clock. A seed
 //! always produces the same run. The usual [invariants](crate::invariants) are checked against the
 //! scheduler's actual jobs, and B1 to B9 (`checks`) cover the wrapper itself.
 //!
@@ -31,9 +31,10 @@
 mod checks;
 mod client;
 mod cloud;
-mod driver;
+mod host;
 mod limits;
 mod lists;
+mod monitor;
 mod plan;
 mod scheduler;
 mod simulation;

@@ -10,11 +10,7 @@ use crate::{
 };
 use evenkeel::{
     backend::JobState,
-    core::{
-        Group, Time,
-        input::{DesiredChange, DesiredGroup, KillReason},
-        plan::Unmet,
-    },
+    core::{Time, plan::Unmet},
 };
 
 /// Returns the index of one of the jobs that match `filter`, if there is any.
@@ -33,25 +29,26 @@ fn is_running(job: &ActualJob) -> bool {
 }
 
 impl Simulation {
-    pub(super) fn inject(&mut self, event: &Event) {
-        self.log(|| format!("! {event:?}"));
+    pub(super) async fn inject(&mut self, event: &Event) {
+        self.monitor.lock().log(|| format!("! {event:?}"));
         let (now, scheduler) = (self.now(), self.scheduler.clone());
         match event {
-            Event::Target(group, target) => self.change_group(group, |spec| spec.target = *target),
+            // The handle fails only if the fleet has ended, which the event loop notices.
+            Event::Target(group, target) => {
+                if let Some(spec) = self.groups.get_mut(group) {
+                    spec.target = *target;
+                }
+                let _ = self.driver().fleet.handle.scale(group.clone(), *target);
+            }
             Event::NewTemplate(group) => {
-                let template = self.add_template(group);
-                self.change_group(group, |spec| spec.template = template);
+                self.add_template(group, self.groups[group].target);
+                let handle = &self.driver().fleet.handle;
+                let _ = handle.set_group(group.clone(), self.group_spec(group));
             }
             Event::Kill(number) => {
                 let index = pick(&scheduler.lock(), *number, is_wanted);
                 let executor = index.map(|index| scheduler.lock().jobs[index].executor);
-                self.change_desired(DesiredChange {
-                    kill: executor
-                        .map(|id| (id, KillReason::Asked))
-                        .into_iter()
-                        .collect(),
-                    ..DesiredChange::default()
-                });
+                let _ = self.driver().fleet.handle.kill(executor);
             }
             Event::End(number, end) => {
                 let mut scheduler = scheduler.lock();
@@ -108,38 +105,23 @@ impl Simulation {
             }
             Event::Crash => {
                 scheduler.lock().count("crash");
-                self.kill_driver(self.drivers.len() - 1);
+                self.kill_driver(self.drivers.len() - 1).await;
                 self.start_driver();
             }
             Event::Takeover(lasts) => {
                 scheduler.lock().count("takeover");
-                self.cut_off_lease(now.after(*lasts));
+                self.driver().host.cut_off_lease(now.after(*lasts));
                 self.host_count += 1;
                 self.start_driver();
             }
-            Event::LeaseOutage(lasts) => self.cut_off_lease(now.after(*lasts)),
+            Event::LeaseOutage(lasts) => self.driver().host.cut_off_lease(now.after(*lasts)),
             Event::Shutdown(mode) => self.shut_down(*mode),
         }
     }
 
-    fn change_group(&mut self, group: &Group, change: impl FnOnce(&mut DesiredGroup)) {
-        let mut spec = self.groups[group].clone();
-        change(&mut spec);
-        self.change_desired(DesiredChange {
-            groups: [(group.clone(), spec)].into(),
-            ..DesiredChange::default()
-        });
-    }
-
-    fn cut_off_lease(&mut self, until: Time) {
-        if let Some(driver) = self.drivers.last_mut() {
-            driver.lease_outage_until = until;
-        }
-    }
-
     /// Ends all faults, and leaves only the newest driver.
-    pub(super) fn heal(&mut self) {
-        self.observe(&Fact::Healed);
+    pub(super) async fn heal(&mut self) {
+        self.monitor.lock().observe(&Fact::Healed);
         {
             let mut scheduler = self.scheduler.lock();
             scheduler.faults = Faults::default();
@@ -149,25 +131,20 @@ impl Simulation {
             }
         }
         while self.drivers.len() > 1 {
-            self.kill_driver(0);
+            self.kill_driver(0).await;
         }
-        self.cut_off_lease(Time(0));
+        self.driver().host.cut_off_lease(Time(0));
         self.resume();
-        let status = self.drivers[0].controller.status().clone();
-        self.call_engine(|engine, ctx| {
-            engine.calm(ctx);
-            engine.status(&status, ctx);
-        });
+        self.call_engine(|engine, ctx| engine.calm(ctx));
+        self.send_status();
     }
 
     /// Resumes the fleet if it has halted.
-    pub(super) fn resume(&mut self) {
-        let mut groups = self.drivers[0].controller.status().groups.values();
+    pub(super) fn resume(&self) {
+        let status = self.monitor.lock().controller().status().clone();
+        let mut groups = status.groups.values();
         if groups.any(|group| group.unmet.contains_key(&Unmet::Halted)) {
-            self.change_desired(DesiredChange {
-                resume_after_halt: true,
-                ..DesiredChange::default()
-            });
+            let _ = self.driver().fleet.handle.resume();
         }
     }
 }
