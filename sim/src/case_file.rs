@@ -10,6 +10,9 @@ use std::{fmt::Write, path::Path};
 /// Version of the test case file format that this release reads and writes.
 pub const FORMAT: u32 = 1;
 
+/// The target of a file that names none, which is the main simulation.
+pub(crate) const MAIN_TARGET: &str = "controller";
+
 /// The invariant violation that a test case file is expected to reproduce.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
@@ -35,7 +38,7 @@ impl From<&Violation> for ExpectedViolation {
 /// Error returned when a test case file cannot be read or parsed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct ParseError(pub(crate) String);
+pub struct ParseError(pub String);
 
 /// Reads the file at `path`, and passes its text to `parse`.
 ///
@@ -59,8 +62,59 @@ pub(crate) fn first_line(error: &serde_saphyr::Error) -> String {
     text.lines().next().unwrap_or_default().to_owned()
 }
 
+/// Returns the name of the simulation that runs the test case in `text`.
+///
+/// # Errors
+/// Fails if the text is not a test case file that this release reads.
+pub fn target(text: &str) -> Result<String, ParseError> {
+    Ok(match fields(text)?.remove("target") {
+        Some(Value::String(target)) => target,
+        Some(other) => other.to_string(),
+        None => MAIN_TARGET.to_owned(),
+    })
+}
+
+pub(crate) fn check_target(expected: &str, text: &str) -> Result<(), ParseError> {
+    match target(text)? {
+        found if found == expected => Ok(()),
+        found => Err(ParseError(format!(
+            "target: expected {expected}, found {found}"
+        ))),
+    }
+}
+
+/// Parses the file of a test case that [`serialize`] has written.
+pub(crate) fn deserialize<T: DeserializeOwned>(
+    target: &str,
+    text: &str,
+) -> Result<(T, Option<ExpectedViolation>), ParseError> {
+    check_target(target, text)?;
+    let mut fields = fields(text)?;
+    fields.remove("target");
+    let invalid = |error: serde_json::Error| ParseError(error.to_string());
+    let expected = fields.remove("verdict").unwrap_or_default();
+    let expected = serde_json::from_value(expected).map_err(invalid)?;
+    let case = serde_json::from_value(fields.into()).map_err(invalid)?;
+    Ok((case, expected))
+}
+
+/// Returns the file of a test case for the simulation `target`. The events come last.
+pub(crate) fn serialize(
+    target: &str,
+    case: &impl Serialize,
+    expected: Option<&ExpectedViolation>,
+    timeline: &[String],
+) -> String {
+    let case = json!(case);
+    let mut fields = vec![("target", json!(target))];
+    let own = case.as_object().into_iter().flatten();
+    fields.extend(own.map(|(key, value)| (key.as_str(), value.clone())));
+    fields.sort_by_key(|(_, value)| value.is_array());
+    write(expected, fields, timeline)
+}
+
 /// Checks the version of a file's format, and returns its other fields.
-pub(crate) fn fields(text: &str) -> Result<Map<String, Value>, ParseError> {
+fn fields(text: &str) -> Result<Map<String, Value>, ParseError> {
     let mut fields = match from_yaml(text)? {
         Value::Object(fields) => fields,
         _ => Map::new(),

@@ -10,10 +10,12 @@
 //! - A [`TestCase`](test_case::TestCase) describes a run as data, including all injected faults.
 //!   [`search`] generates test cases from seeds, checks the [`invariants`] in each run, and shrinks
 //!   the test cases that violate one.
+//! - [`cluster_fault`] starts and ends the faults of the fake cluster.
 //! - [`pages`] renders test case runs as HTML reports.
 //! - [`operator`] simulates a Fleet with the decisions of its operator.
 //! - [`expiry`] simulates the owner with which executors expire.
 //! - `backend`, with the feature of that name, simulates a fleet on a batch scheduler or a cloud.
+//!   Like `operator`, it has a [`Case`](search::Case) of its own, which `search` runs and shrinks.
 //! - [`check`] runs hand-written scenario files, which assert each action of the controller.
 
 #[cfg(feature = "backend")]

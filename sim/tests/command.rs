@@ -1,4 +1,4 @@
-//! The help of `evenkeel-sim`, and `-` as a file name.
+//! The help of `evenkeel-sim`, `-` as a file name, and the choice of a simulation.
 
 use std::{
     fs,
@@ -52,6 +52,39 @@ fn dash_is_a_standard_stream_or_is_rejected() {
         (&["report", "-"], "hello", 2, "standard input: "),
         (&["search", "--story", "-"], "", 2, "specify a file"),
         (&["explore", "--path", "-"], "", 2, "specify a file"),
+    ] {
+        let (code, output) = run(args, input);
+        assert!(
+            code == Some(status) && output.contains(expected),
+            "{args:?}: {code:?} {output}"
+        );
+    }
+}
+
+#[test]
+fn search_and_replay_select_the_simulation() {
+    let operator = "format: 1\ntarget: operator\nseed: 1\nevictions: false\nfaults: []\n";
+    let search = |target, faults| {
+        [
+            "search",
+            "--seeds=1",
+            "--target",
+            target,
+            "--faults",
+            faults,
+        ]
+    };
+    for (args, input, status, expected) in [
+        (&search("operator", "evictions")[..], "", 0, "1 test cases"),
+        (&search("backend", "cloud"), "", 0, "1 test cases"),
+        (&search("backend", "pool"), "", 2, "`swarm` or `cloud`"),
+        (&["replay", "-"], operator, 0, "no invariant was violated"),
+        (
+            &["replay", "-"],
+            "format: 1\ntarget: x\n",
+            2,
+            "unknown simulation x",
+        ),
     ] {
         let (code, output) = run(args, input);
         assert!(

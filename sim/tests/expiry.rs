@@ -1,17 +1,13 @@
-//! Runs the simulation of the owner that expires. `EXPIRY_SEEDS=A..B` selects other seeds. If the
-//! range has only one, its timeline is printed.
+//! Runs the simulation of the owner that expires.
 
 use evenkeel_sim::expiry::run;
 use std::collections::BTreeSet;
 
 #[test]
 fn seeds_break_no_invariant() {
-    let seeds = crate::operator::seeds("EXPIRY_SEEDS", 0..300);
-    let count = seeds.end - seeds.start;
     let (mut seen, mut violations) = (BTreeSet::new(), 0);
-    for seed in seeds {
-        let result = run(seed, count == 1);
-        result.timeline.iter().for_each(|line| println!("{line}"));
+    for seed in 0..300 {
+        let result = run(seed, false);
         if let Some(violation) = result.violation {
             println!("seed {seed}: {violation}");
             violations += 1;
@@ -26,6 +22,6 @@ fn seeds_break_no_invariant() {
         "old pod deleted",
         "problem reported",
     ] {
-        assert!(count < 300 || seen.contains(what), "no run had: {what}");
+        assert!(seen.contains(what), "no run had: {what}");
     }
 }

@@ -16,4 +16,5 @@ mod operator;
 mod pages;
 mod scenarios;
 mod simulations;
+mod targets;
 mod terminations;

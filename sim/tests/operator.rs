@@ -1,45 +1,10 @@
-//! Runs simulated Fleets. `OPERATOR_SEEDS=A..B` selects other seeds. If the range has only one, its
-//! timeline is printed.
+//! Runs simulated Fleets. `evenkeel-sim search --target operator` runs more seeds.
 
-use evenkeel_sim::operator::{RunResult, run, run_basic, run_with_evictions};
-use std::{collections::BTreeMap, ops::Range};
-
-const DEFAULT_SEEDS: Range<u64> = 0..60;
-
-/// Returns the range of seeds in the environment variable `name`.
-pub fn seeds(name: &str, default: Range<u64>) -> Range<u64> {
-    let Ok(text) = std::env::var(name) else {
-        return default;
-    };
-    let (from, to) = text.split_once("..").expect("the seeds are A..B");
-    from.parse().expect("a number")..to.parse().expect("a number")
-}
-
-/// Runs the seeds, which must together include each of the `expected` situations.
-fn check_seeds(run: fn(u64, bool) -> RunResult, expected: &[&str]) {
-    let seeds = seeds("OPERATOR_SEEDS", DEFAULT_SEEDS);
-    let (mut counts, mut violations) = (BTreeMap::<_, u64>::new(), 0);
-    for seed in seeds.clone() {
-        let result = run(seed, seeds.end - seeds.start == 1);
-        result.timeline.iter().for_each(|line| println!("{line}"));
-        if let Some(violation) = result.violation {
-            println!("seed {seed}: {violation}");
-            violations += 1;
-        }
-        for (what, count) in result.counts {
-            *counts.entry(what).or_default() += count;
-        }
-    }
-    println!("{counts:?}");
-    assert_eq!(violations, 0);
-    let is_enough = seeds.end - seeds.start >= DEFAULT_SEEDS.end;
-    for what in expected {
-        assert!(
-            !is_enough || counts.contains_key(what),
-            "no run had: {what}"
-        );
-    }
-}
+use crate::targets::{check_file_round_trip, check_seeds};
+use evenkeel_sim::{
+    operator::{TestCase, run_basic},
+    search::Case as _,
+};
 
 #[test]
 fn seeds_break_no_invariant() {
@@ -56,7 +21,7 @@ fn seeds_break_no_invariant() {
         "recycled program",
         "sidecar crash",
     ];
-    check_seeds(run, &expected);
+    check_seeds(TestCase::generate, 0..60, &expected);
 }
 
 #[test]
@@ -67,7 +32,7 @@ fn seeds_with_evictions_break_no_invariant() {
         "late copy",
         "outdated eviction",
     ];
-    check_seeds(run_with_evictions, &expected);
+    check_seeds(TestCase::with_evictions, 0..60, &expected);
 }
 
 /// In these seeds, a process of a pool leaves while its record is being written or removed.
@@ -95,13 +60,16 @@ fn a_late_delete_of_a_stranded_pod_ends_no_task() {
 /// address, and answers the next probe.
 #[test]
 fn another_pods_answer_does_not_keep_a_worker_that_never_started() {
-    assert_eq!(run(7_003_774, false).violation, None);
+    assert_eq!(TestCase::generate(7_003_774).run(false).violation, None);
 }
 
 /// A retried create arrives after an eviction has removed the finished pod, and the copy takes a task.
 #[test]
 fn a_late_copy_finishes_its_task() {
-    assert_eq!(run_with_evictions(14_202_221, false).violation, None);
+    assert_eq!(
+        TestCase::with_evictions(14_202_221).run(false).violation,
+        None
+    );
 }
 
 /// A late copy has an outdated template that no other pod has. In the last two seeds it is never
@@ -112,7 +80,7 @@ fn a_late_copy_of_an_unused_template_is_drained_by_sigterm() {
         31_001_252, 31_003_856, 31_003_896, 31_004_806, 79_001_974, 79_002_886,
     ] {
         assert_eq!(
-            run_with_evictions(seed, false).violation,
+            TestCase::with_evictions(seed).run(false).violation,
             None,
             "seed {seed}"
         );
@@ -121,6 +89,13 @@ fn a_late_copy_of_an_unused_template_is_drained_by_sigterm() {
 
 #[test]
 fn a_seed_always_gives_the_same_run() {
-    assert_eq!(run(0, true), run(0, true));
-    assert_ne!(run(0, true).timeline, run(1, true).timeline);
+    let run = |seed| TestCase::generate(seed).run(true);
+    assert_eq!(run(0), run(0));
+    assert_ne!(run(0).digest, run(1).digest);
+}
+
+#[test]
+fn a_file_repeats_the_run_of_its_seed() {
+    check_file_round_trip(&TestCase::generate(0));
+    check_file_round_trip(&TestCase::with_evictions(0));
 }

@@ -12,10 +12,12 @@ use evenkeel::{
     core::{Span, Time, config::Fallback},
 };
 use fastrand::Rng;
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// How a cloud differs from others.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(super) struct Cloud {
     /// How long consecutive lists may be incomplete.
     pub incomplete_for: Span,

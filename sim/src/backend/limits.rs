@@ -1,10 +1,12 @@
 //! The rate limits of the simulated cloud: a token bucket for each operation, as on EC2.
 
 use evenkeel::core::{Span, Time};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Operation {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Operation {
     Start,
     Stop,
     List,

@@ -9,7 +9,7 @@
 //! listed. Calls are refused, lost, late, repeated or slow. Jobs fail, are canceled and are
 //! forgotten, and drivers crash or overlap.
 //!
-//! Each seed also runs on a simulated cloud, with EC2's documented rate limits and a lag of up to
+//! [`Plan::on_cloud`] runs on a simulated cloud, with EC2's documented rate limits and a lag of up to
 //! five minutes. Its lists show each job at a random time within the lag, and are sometimes empty,
 //! partial or slower than the timeouts. Other clients use up the rate limits, capacity runs out,
 //! nodes fall silent and return, and jobs go back to the queue. The cloud has only the faults that
@@ -24,10 +24,11 @@
 //! - S4 does not check a job's state when its stop arrives. B3 does, for a queued job and a back
 //!   end with `stop_if_queued`.
 //! - S9 (owners) and the invariants of unsupported features have nothing to check. There is no
-//!   comparison with a fault-free run (L5), and failures are not minimized.
+//!   comparison with a fault-free run (L5).
 //!
 //! `tests/conformance/tests/backend` tests each safeguard against the fault that it exists for.
 
+mod case;
 mod checks;
 mod client;
 mod cloud;
@@ -40,43 +41,4 @@ mod scheduler;
 mod simulation;
 mod truth;
 
-use crate::invariants::Violation;
-use std::collections::BTreeMap;
-
-/// The result of one seed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RunResult {
-    /// The first violation of an invariant, if any.
-    pub violation: Option<Violation>,
-    /// A hash of every input and output of every controller.
-    pub digest: u64,
-    /// How often each kind of fault occurred, and each cause was reported.
-    pub counts: BTreeMap<&'static str, u64>,
-    /// The plan, and every input, output and change of a job. Empty unless requested.
-    pub timeline: Vec<String>,
-}
-
-/// Generates a fleet, a batch scheduler and faults from `seed`, and runs them.
-///
-/// # Panics
-/// Panics if it is called within a tokio runtime.
-#[must_use]
-pub fn run(seed: u64, with_timeline: bool) -> RunResult {
-    run_plan(plan::Plan::generate(seed), with_timeline)
-}
-
-/// Like [`run`], on a cloud whose lists lag and whose calls are throttled.
-///
-/// # Panics
-/// Panics if it is called within a tokio runtime.
-#[must_use]
-pub fn run_on_cloud(seed: u64, with_timeline: bool) -> RunResult {
-    run_plan(cloud::generate(seed), with_timeline)
-}
-
-fn run_plan(plan: plan::Plan, with_timeline: bool) -> RunResult {
-    let mut runtime = tokio::runtime::Builder::new_current_thread();
-    let runtime = runtime.enable_time().start_paused(true).build();
-    let runtime = runtime.expect("a runtime without I/O needs no resources");
-    runtime.block_on(simulation::run(plan, with_timeline))
-}
+pub use plan::Plan;

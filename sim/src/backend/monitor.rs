@@ -1,7 +1,6 @@
 //! Checks the steps of the drivers and the changes of the jobs, in the order in which they happen.
 
 use super::{
-    RunResult,
     checks::{self, Checks},
     client::SharedScheduler,
     plan::Plan,
@@ -9,7 +8,7 @@ use super::{
 };
 use crate::{
     invariants::{Checker, ConvergedFleet, Fact, unconverged_reason},
-    search::FLEET,
+    search::{FLEET, RunSummary},
 };
 use evenkeel::{
     core::{
@@ -44,6 +43,7 @@ impl SharedMonitor {
             connections: Vec::new(),
             swept_at: None,
             is_finished: false,
+            inputs: 0,
             hasher: fnv::FnvHasher::default(),
             timeline: with_timeline.then(|| vec![format!("{plan:?}")]),
             plan,
@@ -80,6 +80,7 @@ pub(super) struct Monitor {
     /// When a driver last requested the final list of a shutdown.
     swept_at: Option<Time>,
     is_finished: bool,
+    inputs: u64,
     hasher: fnv::FnvHasher,
     timeline: Option<Vec<String>>,
 }
@@ -180,6 +181,7 @@ impl Monitor {
     fn on_input(&mut self, process: u32, controller: &Controller, at: Time, input: &Input) {
         self.sync_jobs();
         self.log(|| format!("{process} < {input:?}"));
+        self.inputs += 1;
         (process, at, input).hash(&mut self.hasher);
         let started_at = self.started_at[&process];
         let checked = (self.checks).on_input(&self.scheduler.lock(), process, started_at, input);
@@ -242,7 +244,7 @@ impl Monitor {
     }
 
     /// Checks the end of a run whose last driver is `driver`, and returns the run's result.
-    pub fn finish(&mut self, driver: u32) -> RunResult {
+    pub fn finish(&mut self, driver: u32) -> RunSummary {
         let scheduler = self.scheduler.clone();
         let mut scheduler = scheduler.lock();
         if !self.is_finished {
@@ -258,9 +260,12 @@ impl Monitor {
             self.report(checks::check_shutdown(&scheduler, driver, incarnation, at));
         }
         self.report(scheduler.verdict.clone());
-        RunResult {
+        RunSummary {
             violation: self.checker.violation().cloned(),
-            digest: self.hasher.finish(),
+            digest: self.hasher.finish().into(),
+            inputs: self.inputs,
+            virtual_ms: self.now().0,
+            status: Some((**self.controller().status()).clone()),
             counts: std::mem::take(&mut scheduler.counts),
             timeline: self.timeline.take().unwrap_or_default(),
         }

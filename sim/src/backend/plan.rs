@@ -1,7 +1,12 @@
 //! Generates a run from a seed: the fleet, the kind of scheduler, and the timed events.
 
-use super::{cloud::Cloud, limits::Operation};
+use super::{
+    case,
+    cloud::{self, Cloud},
+    limits::Operation,
+};
 use crate::{
+    case_file,
     engine::EngineBehavior,
     generate::{self, Mix, Size},
     test_case::{Event as CaseEvent, SpecChange},
@@ -11,11 +16,26 @@ use evenkeel::{
     core::{Config, Group, Span, Time, input::Shutdown},
 };
 use fastrand::Rng;
+use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, time::Duration};
 
+pub(super) const FEATURES: [Feature; 2] = [Feature::StopIfQueued, Feature::AvoidNodes];
+/// The ways in which a fault ends a job.
+pub(super) const ENDS: [End; 7] = [
+    End::Exited(0),
+    End::Exited(3),
+    End::Exited(137),
+    End::OutOfMemory,
+    End::TimeLimit,
+    End::Preempted,
+    End::NodeLost,
+];
+
 /// How a scheduler differs from others. None of this is a fault.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(super) struct Profile {
+    #[serde(with = "case::features")]
     pub features: Vec<Feature>,
     /// The longest times that a message travels, and that a job is queued, starts and stops.
     pub latency: Span,
@@ -34,8 +54,9 @@ pub(super) struct Profile {
 }
 
 /// A fault in one call of the back end.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum CallFault {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum CallFault {
     Refused,
     RequestLost,
     ResponseLost,
@@ -49,13 +70,14 @@ pub(super) enum CallFault {
     Invalid,
 }
 
-#[derive(Clone, Debug)]
-pub(super) enum Event {
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Event {
     Target(Group, u64),
     NewTemplate(Group),
     /// The engine kills the executor of a job. The number selects one of the live jobs.
     Kill(usize),
-    End(usize, End),
+    End(usize, #[serde(with = "case::end")] End),
     /// Another client cancels a job.
     Cancel(usize),
     /// For a while, this percentage of all calls has one of these faults.
@@ -85,18 +107,22 @@ pub(super) enum Event {
     Shutdown(Shutdown),
 }
 
-#[derive(Clone, Debug)]
-pub(super) struct Plan {
-    pub seed: u64,
-    pub config: Config,
-    pub targets: BTreeMap<Group, u64>,
-    pub engine: EngineBehavior,
-    pub profile: Profile,
-    pub options: Options,
+/// A test case of this simulation: a fleet, its scheduler, and the timed events.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub struct Plan {
+    pub(super) seed: u64,
+    #[serde(with = "case_file::config")]
+    pub(super) config: Config,
+    pub(super) targets: BTreeMap<Group, u64>,
+    pub(super) engine: EngineBehavior,
+    pub(super) profile: Profile,
+    #[serde(with = "case::options")]
+    pub(super) options: Options,
     /// The events, sorted by time. All faults are healed at `heals_at`.
-    pub events: Vec<(Time, Event)>,
-    pub heals_at: Time,
-    pub final_shutdown: Shutdown,
+    pub(super) events: Vec<(Time, Event)>,
+    pub(super) heals_at: Time,
+    pub(super) final_shutdown: Shutdown,
 }
 
 pub(super) fn choose<T: Clone>(rng: &mut Rng, items: &[T]) -> T {
@@ -105,12 +131,20 @@ pub(super) fn choose<T: Clone>(rng: &mut Rng, items: &[T]) -> T {
 
 impl Plan {
     /// Returns how long the wrapper may take to notice a change once the faults have ended.
-    pub fn longest_delay(&self) -> Span {
+    pub(super) fn longest_delay(&self) -> Span {
         let options = &self.options;
         let polls = options.poll_interval * 3 + Duration::from_secs(10);
         Span::seconds((options.list_lag + options.missing_timeout + polls).as_secs())
     }
 
+    /// Like [`generate`](Self::generate), on a cloud whose lists lag and whose calls are throttled.
+    #[must_use]
+    pub fn on_cloud(seed: u64) -> Self {
+        cloud::generate(seed)
+    }
+
+    /// Generates a fleet, a batch scheduler and faults.
+    #[must_use]
     pub fn generate(seed: u64) -> Self {
         // The fleet and its targets are those of a test case without faults.
         let case = generate::test_case(seed, Some(Size::Small), &Mix::Only(Vec::new()));
@@ -125,7 +159,7 @@ impl Plan {
         options.min_poll_interval = Duration::from_millis(choose(rng, &[0, 1000, 2000]));
         options.list_lag = Duration::from_secs(choose(rng, &[0, 0, 0, 2]));
         options.call_timeout = Duration::from_secs(choose(rng, &[10, 30]));
-        let features = [Feature::StopIfQueued, Feature::AvoidNodes].into_iter();
+        let features = FEATURES.into_iter();
         let profile = Profile {
             features: features.filter(|_| rng.u8(..3) > 0).collect(),
             latency: case.cluster.latency,
@@ -195,18 +229,7 @@ fn generate_event(rng: &mut Rng, groups: &[Group]) -> Event {
         0..=3 => Event::Target(choose(rng, groups), rng.u64(..5)),
         4 => Event::NewTemplate(choose(rng, groups)),
         5 => Event::Kill(job),
-        6..=8 => {
-            let ends = [
-                End::Exited(0),
-                End::Exited(3),
-                End::Exited(137),
-                End::OutOfMemory,
-                End::TimeLimit,
-                End::Preempted,
-                End::NodeLost,
-            ];
-            Event::End(job, choose(rng, &ends))
-        }
+        6..=8 => Event::End(job, choose(rng, &ENDS)),
         9 => Event::Cancel(job),
         10..=12 => {
             let all = [

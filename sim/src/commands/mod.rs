@@ -44,6 +44,23 @@ pub enum Format {
     Json,
 }
 
+/// The simulation that runs a test case.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+enum Target {
+    /// The controller on a Kubernetes cluster.
+    Controller,
+    /// The operator's decisions about a Fleet.
+    Operator,
+    /// The runtime on a back end.
+    Backend,
+}
+
+#[cfg(not(feature = "backend"))]
+const NO_BACKEND: &str = "the target `backend` requires a build with `--features backend`";
+
+/// The number of lines at the end of a timeline that a file or a replay shows by default.
+const TIMELINE_LINES: usize = 60;
+
 impl Command {
     /// Runs the subcommand and returns its exit code.
     pub fn run(self) -> ExitCode {
@@ -109,6 +126,11 @@ fn write_file(path: &Path, description: &str, text: String) -> io::Result<()> {
             format!("{path}: cannot write {description}: {error}"),
         )
     })
+}
+
+/// Returns the last `count` lines.
+fn last_lines(lines: &[String], count: usize) -> &[String] {
+    &lines[lines.len().saturating_sub(count)..]
 }
 
 /// Parses a duration in the syntax of fleet files.

@@ -1,7 +1,14 @@
 //! `evenkeel-sim replay`: runs a test case file, and checks that it reproduces the violation that
 //! the file records.
 
-use evenkeel_sim::{search::play_recorded, test_case::TestCase, timeline};
+use super::Target;
+use clap::ValueEnum as _;
+use evenkeel_sim::{
+    case_file::{self, ExpectedViolation, ParseError},
+    operator,
+    search::{Case, RunSummary},
+    test_case::TestCase,
+};
 use std::{
     io::{self, Write},
     path::PathBuf,
@@ -12,7 +19,7 @@ const HELP: &str = "\
 Examples:
   evenkeel-sim replay story.yaml
 
-Use `evenkeel-sim report` to view the run as an HTML report.
+Use `evenkeel-sim report` to view a run of the controller as an HTML report.
 
 Exit status:
   0    no invariant was violated
@@ -31,30 +38,56 @@ pub struct Args {
     whole: bool,
 }
 
+/// A run, and the violation that its file expects.
+type Replayed = (RunSummary, Option<ExpectedViolation>);
+
+/// Runs the test case in `text` in the simulation that it names.
+fn replay(text: &str) -> Result<Replayed, ParseError> {
+    fn run<C: Case>(text: &str) -> Result<Replayed, ParseError> {
+        let (case, expected) = C::from_yaml(text)?;
+        Ok((case.run(true), expected))
+    }
+    let target = case_file::target(text)?;
+    match Target::from_str(&target, false) {
+        Ok(Target::Controller) => run::<TestCase>(text),
+        Ok(Target::Operator) => run::<operator::TestCase>(text),
+        #[cfg(feature = "backend")]
+        Ok(Target::Backend) => run::<evenkeel_sim::backend::Plan>(text),
+        #[cfg(not(feature = "backend"))]
+        Ok(Target::Backend) => Err(ParseError(super::NO_BACKEND.to_owned())),
+        Err(_) => Err(ParseError(format!("target: unknown simulation {target}"))),
+    }
+}
+
 impl Args {
     /// Replays the test case and returns the exit code.
     pub fn run(self) -> ExitCode {
-        let (case, expected) = match TestCase::read(super::input(&self.file)) {
-            Ok(read) => read,
+        let (result, expected) = match case_file::read(super::input(&self.file), replay) {
+            Ok(replayed) => replayed,
             Err(error) => {
                 eprintln!("evenkeel-sim: {error}");
                 return ExitCode::from(2);
             }
         };
-        let (result, recorder) = play_recorded(&case);
-        let max_lines = if self.whole { usize::MAX } else { 60 };
+        let max_lines = if self.whole {
+            usize::MAX
+        } else {
+            super::TIMELINE_LINES
+        };
         let mut out = io::BufWriter::new(io::stdout().lock());
         let mut print = || -> io::Result<()> {
-            for line in timeline::lines(&recorder, max_lines) {
+            for line in super::last_lines(&result.timeline, max_lines) {
                 writeln!(out, "{line}")?;
             }
             match &result.violation {
                 Some(violation) => writeln!(out, "{violation}")?,
                 None => writeln!(out, "no invariant was violated")?,
             }
-            let status = serde_json::to_string(&result.report.status).unwrap_or_default();
-            writeln!(out, "status {status}")?;
-            writeln!(out, "digest {}", result.report.digest)?;
+            if let Some(status) = &result.status {
+                let status = serde_json::to_string(status).unwrap_or_default();
+                writeln!(out, "status {status}")?;
+            }
+            writeln!(out, "digest {:032x}", result.digest)?;
             out.flush()
         };
         match print() {

@@ -1,12 +1,15 @@
 //! `evenkeel-sim search`: runs test cases generated from seeds, until one violates an invariant.
 
-use super::progress::{self, ProgressLine};
+use super::{
+    Target,
+    progress::{self, ProgressLine},
+};
 use evenkeel_sim::{
     coverage::{Coverage, Rule},
     generate::{Mix, Size},
-    search::{Failure, Progress, Search, SearchResult, play_recorded, shrink},
-    test_case::{ExpectedViolation, Kind},
-    timeline,
+    operator,
+    search::{Case, Failure, Progress, Search, SearchResult, shrink},
+    test_case::Kind,
 };
 use serde_json::json;
 use std::{
@@ -23,6 +26,7 @@ Examples:
   evenkeel-sim search --seeds 0..10000
   evenkeel-sim search --seeds 0..1000 --size middle --faults crash,reply-lost
   evenkeel-sim search --faults list
+  evenkeel-sim search --target operator --faults evictions
 
 Exit status:
   0    no invariant was violated
@@ -34,6 +38,9 @@ Exit status:
 #[derive(clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
+    /// The simulation to run.
+    #[arg(long, value_enum, default_value = "controller")]
+    target: Target,
     /// Range of seeds, excluding the end: `A..B`, or `N` for `0..N`.
     #[arg(long, default_value = "0..1000", value_parser = parse_seeds)]
     seeds: Range<u64>,
@@ -42,10 +49,11 @@ pub struct Args {
     jobs: Option<usize>,
     /// Faults to inject: a comma-separated list of kinds, `swarm` for a random subset per seed,
     /// `scale-in` for the same with idle executors removed, `pool` for a pool and its clients, or
-    /// `workers` for self-reporting workers. `list` prints all kinds.
+    /// `workers` for self-reporting workers. `list` prints all kinds. The target `operator` takes
+    /// `swarm` or `evictions`, and `backend` takes `swarm` or `cloud`.
     #[arg(long, default_value = "swarm")]
     faults: String,
-    /// Size of the test cases: `small` (up to 8 executors, 10 minutes), `middle` (up to 50, 2
+    /// Size of the controller's test cases: `small` (up to 8 executors, 10 minutes), `middle` (up to 50, 2
     /// hours) or `large` (up to 200, 3 days). Defaults to a mix of 90% small, 9% middle and 1%
     /// large.
     #[arg(long)]
@@ -60,6 +68,7 @@ pub struct Args {
     #[arg(long)]
     no_oracle: bool,
     /// Print the coverage table: how often each rule fired within a minute of each kind of fault.
+    /// The other targets print how often each situation occurred.
     #[arg(long)]
     table: bool,
     /// Output format. `json` prints one object at the end.
@@ -89,29 +98,7 @@ pub(super) fn parse_seeds(text: &str) -> Result<Range<u64>, String> {
 impl Args {
     /// Runs the search and returns the exit code.
     pub fn run(self) -> ExitCode {
-        if self.faults == "list" {
-            for kind in Kind::ALL {
-                println!("{:<20} {}", kind.name(), kind.description());
-            }
-            return ExitCode::SUCCESS;
-        }
-        let mix = match parse_mix(&self.faults) {
-            Ok(mix) => mix,
-            Err(error) => {
-                eprintln!("evenkeel-sim: --faults: {error}");
-                return ExitCode::from(2);
-            }
-        };
-        let search = Search {
-            seeds: self.seeds.clone(),
-            jobs: super::threads(self.jobs),
-            size: self.size,
-            mix,
-            oracle: !self.no_oracle,
-            // `shrink_failure` does this, so that the violation is visible in the meantime.
-            shrink: 0,
-        };
-        match self.search(&search) {
+        match self.search_target() {
             Ok(code) => code,
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
             Err(error) => {
@@ -121,13 +108,63 @@ impl Args {
         }
     }
 
-    fn search(&self, search: &Search) -> io::Result<ExitCode> {
+    fn search_target(&self) -> io::Result<ExitCode> {
+        let invalid = |message: &str| io::Error::new(io::ErrorKind::InvalidInput, message);
+        if self.size.is_some() && self.target != Target::Controller {
+            return Err(invalid("--size: only the target `controller` has sizes"));
+        }
+        // `shrink_failure` does the shrinking, so that the violation is visible in the meantime.
+        let mut search = Search {
+            jobs: super::threads(self.jobs),
+            size: self.size,
+            oracle: !self.no_oracle,
+            ..Search::new(self.seeds.clone())
+        };
+        match (self.target, &*self.faults) {
+            (Target::Controller, "list") => {
+                for kind in Kind::ALL {
+                    println!("{:<20} {}", kind.name(), kind.description());
+                }
+                Ok(ExitCode::SUCCESS)
+            }
+            (Target::Controller, faults) => {
+                let mix = parse_mix(faults);
+                search.mix = mix.map_err(|error| invalid(&format!("--faults: {error}")))?;
+                self.search(&search, |progress| search.run(progress))
+            }
+            (Target::Operator, faults) => {
+                let generate = match faults {
+                    "swarm" => operator::TestCase::generate,
+                    "evictions" => operator::TestCase::with_evictions,
+                    _ => return Err(invalid("--faults: expected `swarm` or `evictions`")),
+                };
+                self.search(&search, |progress| search.run_cases(progress, generate))
+            }
+            #[cfg(feature = "backend")]
+            (Target::Backend, faults) => {
+                let generate = match faults {
+                    "swarm" => evenkeel_sim::backend::Plan::generate,
+                    "cloud" => evenkeel_sim::backend::Plan::on_cloud,
+                    _ => return Err(invalid("--faults: expected `swarm` or `cloud`")),
+                };
+                self.search(&search, |progress| search.run_cases(progress, generate))
+            }
+            #[cfg(not(feature = "backend"))]
+            (Target::Backend, _) => Err(invalid(super::NO_BACKEND)),
+        }
+    }
+
+    fn search<C: Case>(
+        &self,
+        search: &Search,
+        run: impl FnOnce(&Progress) -> SearchResult<C>,
+    ) -> io::Result<ExitCode> {
         let progress = Arc::new(Progress::default());
         let stop = Arc::clone(&progress);
         super::on_ctrl_c(move || stop.stop.swap(true, Ordering::Relaxed));
         let progress_line = show_progress(&progress, self.seeds.end - self.seeds.start);
         let start = Instant::now();
-        let mut result = search.run(&progress);
+        let mut result = run(&progress);
         let elapsed = start.elapsed();
         drop(progress_line);
         if let Some(failure) = &mut result.failure {
@@ -158,7 +195,7 @@ impl Args {
     }
 
     /// Shrinks the failing test case, which can take hours if it is large.
-    fn shrink_failure(&self, failure: &mut Failure, progress: &Progress) {
+    fn shrink_failure(&self, failure: &mut Failure<impl Case>, progress: &Progress) {
         let (seed, invariant) = (failure.seed, failure.violation.invariant);
         let _progress_line = progress::show(move || {
             format!("seed {seed} violates {invariant}; shrinking (Ctrl-C keeps the result so far)")
@@ -168,15 +205,11 @@ impl Args {
             shrink(&failure.case, &failure.violation, self.shrink, stop);
     }
 
-    fn write_test_case(&self, failure: &Failure) -> io::Result<()> {
-        let (_, recorder) = play_recorded(&failure.case);
-        let expected = ExpectedViolation {
-            invariant: failure.violation.invariant.to_owned(),
-            at: failure.violation.at,
-            what: failure.violation.what.clone(),
-        };
-        let timeline = timeline::lines(&recorder, 60);
-        let text = failure.case.write(Some(&expected), &timeline);
+    fn write_test_case(&self, failure: &Failure<impl Case>) -> io::Result<()> {
+        let timeline = failure.case.run(true).timeline;
+        let timeline = super::last_lines(&timeline, super::TIMELINE_LINES);
+        let expected = (&failure.violation).into();
+        let text = failure.case.to_yaml(Some(&expected), timeline);
         super::write_file(&self.story, "the test case", text)
     }
 
@@ -184,12 +217,16 @@ impl Args {
         &self,
         out: &mut impl Write,
         search: &Search,
-        result: &SearchResult,
+        result: &SearchResult<impl Case>,
         progress: &Progress,
         elapsed: Duration,
     ) -> io::Result<()> {
-        if self.table {
+        let has_coverage = self.table && self.target == Target::Controller;
+        if has_coverage {
             write_coverage_table(out, &result.coverage)?;
+        }
+        for (what, count) in result.counts.iter().filter(|_| self.table) {
+            writeln!(out, "{what:<30} {count:>9}")?;
         }
         let rates = Rates::new(progress, elapsed, search.jobs);
         writeln!(
@@ -205,7 +242,7 @@ impl Args {
             result.digest
         )?;
         let uncovered = uncovered_pairs(&result.coverage);
-        if self.table {
+        if has_coverage {
             writeln!(
                 out,
                 "{} pairs of fault and rule were not covered",
@@ -223,7 +260,7 @@ impl Args {
                 violation.at.0 / 1000,
                 violation.at.0 % 1000,
                 violation.what,
-                failure.case.happenings.len(),
+                failure.case.events().len(),
                 self.story.display(),
                 self.story.display(),
             )?;
@@ -235,7 +272,7 @@ impl Args {
         &self,
         out: &mut impl Write,
         search: &Search,
-        result: &SearchResult,
+        result: &SearchResult<impl Case>,
         progress: &Progress,
         elapsed: Duration,
     ) -> io::Result<()> {
@@ -248,6 +285,7 @@ impl Args {
         });
         let uncovered: Vec<String> = uncovered_pairs(&result.coverage)
             .iter()
+            .filter(|_| self.target == Target::Controller)
             .map(|(kind, rule)| format!("{kind} {}", rule.name()))
             .collect();
         let object = json!({

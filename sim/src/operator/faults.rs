@@ -27,9 +27,23 @@ pub(super) struct Outages {
 
 impl Simulation {
     pub(super) fn maybe_inject_fault(&mut self) {
-        if self.rng.u32(..MEAN_INTERVAL) > 0 {
-            return;
+        // A scripted run draws this too, so that it repeats the run that its faults come from.
+        let is_due = self.rng.u32(..MEAN_INTERVAL) == 0;
+        let state = match &mut self.scripted_faults {
+            None => is_due.then(|| self.rng.get_seed()),
+            Some(faults) if faults.front().is_some_and(|(at, _)| *at <= self.now) => {
+                faults.pop_front().map(|(_, state)| state)
+            }
+            Some(_) => None,
+        };
+        if let Some(state) = state {
+            self.injected_faults.push((self.now, state));
+            self.rng.seed(state);
+            self.inject_fault();
         }
+    }
+
+    fn inject_fault(&mut self) {
         if self.has_late_copies && self.rng.u8(..8) == 0 {
             self.copy_pod();
         }

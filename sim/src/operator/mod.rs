@@ -22,6 +22,7 @@
 //! an open port while its pod is Ready or its sidecar is down. Its proxies cause none of the cases
 //! that need the annotation `main-container`. Its kubelets report each change at once.
 
+mod case;
 mod evictions;
 mod faults;
 mod instance;
@@ -30,41 +31,11 @@ mod pod;
 mod program;
 mod simulation;
 
-use crate::invariants::Violation;
-use std::collections::BTreeMap;
+pub use case::TestCase;
 
-/// The result of one seed.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RunResult {
-    /// The first violation of an invariant, if any.
-    pub violation: Option<Violation>,
-    /// How often each kind of fault and of outcome occurred.
-    pub counts: BTreeMap<&'static str, u64>,
-    /// The plan, and every fault, message and write. Empty unless requested.
-    pub timeline: Vec<String>,
-}
+pub(crate) use crate::search::RunSummary as RunResult;
 
-/// Generates a Fleet and its faults from `seed`, and runs them.
-#[must_use]
-pub fn run(seed: u64, with_timeline: bool) -> RunResult {
-    let mut simulation = simulation::Simulation::new(seed, with_timeline);
-    // A separate generator leaves the other choices of a seed as they are in `run_basic`.
-    simulation.plan.vary(&mut fastrand::Rng::with_seed(!seed));
-    simulation.run()
-}
-
-/// Like [`run`], with node drains whose evictions the webhook answers. In even seeds, another client
-/// also deletes pods while copies of their creates are in flight.
-#[must_use]
-pub fn run_with_evictions(seed: u64, with_timeline: bool) -> RunResult {
-    let mut simulation = simulation::Simulation::new(seed, with_timeline);
-    simulation.plan.vary(&mut fastrand::Rng::with_seed(!seed));
-    simulation.evictions = Some(evictions::Evictions::default());
-    simulation.has_late_copies = seed.is_multiple_of(2);
-    simulation.run()
-}
-
-/// Like [`run`], with workers that have one slot and no proxy, and that SIGTERM interrupts.
+/// Runs a seed with workers that have one slot and no proxy, and that SIGTERM interrupts.
 #[must_use]
 pub fn run_basic(seed: u64) -> RunResult {
     simulation::Simulation::new(seed, false).run()

@@ -27,7 +27,10 @@ use evenkeel::{
     port::{ListParams, Request},
 };
 use fastrand::Rng;
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet, VecDeque},
+    hash::{Hash as _, Hasher as _},
+};
 
 const TICK: Span = Span(500);
 /// When the faults stop, and the last edit is made.
@@ -55,6 +58,10 @@ pub(super) struct Simulation {
     pub evictions: Option<Evictions>,
     /// Whether the faults include late copies of deleted pods.
     pub has_late_copies: bool,
+    /// The faults to inject instead of random ones, each as its time and the state of `rng`.
+    pub scripted_faults: Option<VecDeque<(Time, u64)>>,
+    /// The faults so far, in the same form.
+    pub injected_faults: Vec<(Time, u64)>,
     /// The API server. The pods above take the place of its scheduler and kubelets.
     pub world: World,
     incarnations: u32,
@@ -66,6 +73,7 @@ pub(super) struct Simulation {
     messages: BTreeMap<(Time, u64), (u32, Message)>,
     sent: u64,
     has_timeline: bool,
+    hasher: fnv::FnvHasher,
     result: RunResult,
 }
 
@@ -105,6 +113,8 @@ impl Simulation {
             outages: Outages::default(),
             evictions: None,
             has_late_copies: false,
+            scripted_faults: None,
+            injected_faults: Vec::new(),
             world,
             incarnations: 0,
             sigterm_templates: BTreeSet::new(),
@@ -112,11 +122,12 @@ impl Simulation {
             messages: BTreeMap::new(),
             sent: 0,
             has_timeline,
+            hasher: fnv::FnvHasher::default(),
             result: RunResult::default(),
         }
     }
 
-    pub fn run(mut self) -> RunResult {
+    pub fn run(&mut self) -> RunResult {
         let plan = format!("{:?}", self.plan);
         self.note("run", || plan);
         while self.result.violation.is_none() && !self.has_converged() {
@@ -137,11 +148,16 @@ impl Simulation {
             self.check_removals();
             self.check_signals();
         }
-        self.result
+        RunResult {
+            digest: self.hasher.finish().into(),
+            virtual_ms: self.now.0,
+            ..std::mem::take(&mut self.result)
+        }
     }
 
     /// Counts something that has happened, and adds it to the timeline.
     pub fn note(&mut self, kind: &'static str, details: impl FnOnce() -> String) {
+        (self.now, kind).hash(&mut self.hasher);
         *self.result.counts.entry(kind).or_default() += 1;
         if self.has_timeline {
             let line = format!("{:>8} {kind}: {}", self.now.0, details());
@@ -171,6 +187,7 @@ impl Simulation {
         let now = self.now;
         if let Some(instance) = self.instance(incarnation) {
             instance.observe(now, input);
+            self.result.inputs += 1;
         }
     }
 

@@ -1,10 +1,6 @@
 //! Runs seeds on several threads. The result does not depend on the number of threads.
 
-use super::{
-    oracle,
-    play::{RunResult, play_with_coverage},
-    shrink::shrink,
-};
+use super::{Case, RunSummary, oracle, play::play_with_coverage, shrink::shrink};
 use crate::{
     coverage::Coverage,
     generate::{self, Mix, Size},
@@ -12,14 +8,16 @@ use crate::{
     test_case::TestCase,
 };
 use std::{
+    collections::BTreeMap,
     ops::Range,
     sync::{
-        Mutex,
+        Mutex, PoisonError,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
 };
 
-/// Parameters of a search for invariant violations.
+/// Parameters of a search for invariant violations. `size`, `mix` and `oracle` apply only to the
+/// main simulation.
 #[derive(Clone, Debug)]
 pub struct Search {
     /// The seeds to run.
@@ -49,113 +47,143 @@ pub struct Progress {
     pub stop: AtomicBool,
 }
 
-impl Progress {
-    fn add_run(&self, result: &RunResult) {
-        let report = &result.report;
-        self.inputs.fetch_add(report.inputs, Ordering::Relaxed);
-        self.virtual_ms
-            .fetch_add(report.virtual_ms, Ordering::Relaxed);
-    }
-}
-
 /// A seed that violates an invariant.
 #[derive(Clone, Debug)]
-pub struct Failure {
+pub struct Failure<C = TestCase> {
     /// The failing seed.
     pub seed: u64,
     /// The failing test case, after shrinking.
-    pub case: TestCase,
+    pub case: C,
     /// The violation that `case` causes.
     pub violation: Violation,
 }
 
 /// Result of a search.
-#[derive(Clone, Debug, Default)]
-pub struct SearchResult {
+#[derive(Clone, Debug)]
+pub struct SearchResult<C = TestCase> {
     /// The failure with the lowest seed, if any.
-    pub failure: Option<Failure>,
-    /// Fault and rule coverage of all runs.
+    pub failure: Option<Failure<C>>,
+    /// Fault and rule coverage of all runs of the main simulation.
     pub coverage: Coverage,
+    /// The sums of the runs' [counts](RunSummary::counts).
+    pub counts: BTreeMap<&'static str, u64>,
     /// Order-independent combination of the digests of all runs.
     pub digest: u128,
 }
 
+impl<C> SearchResult<C> {
+    fn add_run(&mut self, seed: u64, case: C, run: RunSummary) {
+        let digest = run.digest.rotate_left((seed % 127) as u32) ^ u128::from(seed);
+        self.digest = self.digest.wrapping_add(digest);
+        for (what, count) in run.counts {
+            *self.counts.entry(what).or_default() += count;
+        }
+        if let Some(violation) = run.violation
+            && self.failure.as_ref().is_none_or(|first| seed < first.seed)
+        {
+            self.failure = Some(Failure {
+                seed,
+                case,
+                violation,
+            });
+        }
+    }
+}
+
 impl Search {
+    /// Creates a search of `seeds` on one thread, with all kinds of faults and without shrinking.
+    #[must_use]
+    pub fn new(seeds: Range<u64>) -> Self {
+        Self {
+            seeds,
+            jobs: 1,
+            size: None,
+            mix: Mix::Swarm,
+            oracle: true,
+            shrink: 0,
+        }
+    }
+
     /// Generates the test case for `seed`.
     #[must_use]
     pub fn test_case(&self, seed: u64) -> TestCase {
         generate::test_case(seed, self.size, &self.mix)
     }
 
-    /// Runs the seeds until one violates an invariant, and shrinks that test case.
+    /// Runs the seeds in the main simulation until one violates an invariant, and shrinks that test
+    /// case.
     #[must_use]
     pub fn run(&self, progress: &Progress) -> SearchResult {
+        self.run_seeds(progress, |seed, coverage| {
+            let case = self.test_case(seed);
+            let result = play_with_coverage(&case, coverage);
+            let compared = self.oracle.then(|| oracle::compare(&case, &result));
+            let mut run = RunSummary::from(result);
+            if let Some((reference, violation)) = compared.flatten() {
+                run.inputs += reference.report.inputs;
+                run.virtual_ms += reference.report.virtual_ms;
+                run.violation = run.violation.or(violation);
+            }
+            (case, run)
+        })
+    }
+
+    /// Like [`run`](Self::run), with the test cases that `generate` derives from the seeds.
+    #[must_use]
+    pub fn run_cases<C: Case>(
+        &self,
+        progress: &Progress,
+        generate: fn(u64) -> C,
+    ) -> SearchResult<C> {
+        self.run_seeds(progress, |seed, _| {
+            let case = generate(seed);
+            let run = case.run(false);
+            (case, run)
+        })
+    }
+
+    fn run_seeds<C: Case>(
+        &self,
+        progress: &Progress,
+        run_seed: impl Fn(u64, &mut Option<Coverage>) -> (C, RunSummary) + Sync,
+    ) -> SearchResult<C> {
         let next = AtomicU64::new(self.seeds.start);
-        let lowest_failing = AtomicU64::new(u64::MAX);
-        let summary = Mutex::new(SearchResult::default());
-        let failure: Mutex<Option<(u64, TestCase, Violation)>> = Mutex::new(None);
+        let result = Mutex::new(SearchResult {
+            failure: None,
+            coverage: Coverage::default(),
+            counts: BTreeMap::new(),
+            digest: 0,
+        });
+        let lock = || result.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_stopped = || progress.stop.load(Ordering::Relaxed);
+        let work = || {
+            let mut coverage = Some(Coverage::default());
+            loop {
+                let seed = next.fetch_add(1, Ordering::Relaxed);
+                // Seeds below a failing one still run to completion, so that the lowest failing
+                // seed is reported.
+                let end = lock().failure.as_ref().map_or(self.seeds.end, |it| it.seed);
+                if seed >= end || is_stopped() {
+                    break;
+                }
+                let (case, run) = run_seed(seed, &mut coverage);
+                progress.seeds.fetch_add(1, Ordering::Relaxed);
+                progress.inputs.fetch_add(run.inputs, Ordering::Relaxed);
+                (progress.virtual_ms).fetch_add(run.virtual_ms, Ordering::Relaxed);
+                lock().add_run(seed, case, run);
+            }
+            lock().coverage.add(&coverage.unwrap_or_default());
+        };
         std::thread::scope(|scope| {
             for _ in 0..self.jobs.max(1) {
-                scope.spawn(|| {
-                    let mut coverage = Some(Coverage::default());
-                    let mut digest = 0u128;
-                    loop {
-                        let seed = next.fetch_add(1, Ordering::Relaxed);
-                        // Seeds below a failing one still run to completion, so that the lowest
-                        // failing seed is reported.
-                        let done =
-                            seed >= self.seeds.end || seed > lowest_failing.load(Ordering::Relaxed);
-                        if done || progress.stop.load(Ordering::Relaxed) {
-                            break;
-                        }
-                        let case = self.test_case(seed);
-                        let result = play_with_coverage(&case, &mut coverage);
-                        progress.seeds.fetch_add(1, Ordering::Relaxed);
-                        progress.add_run(&result);
-                        digest = digest.wrapping_add(seeded_digest(seed, &result.report.digest));
-                        let violation = match result.violation.clone() {
-                            None if self.oracle => {
-                                let compared = oracle::compare(&case, &result);
-                                compared.and_then(|(reference, violation)| {
-                                    progress.add_run(&reference);
-                                    violation
-                                })
-                            }
-                            violation => violation,
-                        };
-                        if let Some(violation) = violation {
-                            lowest_failing.fetch_min(seed, Ordering::Relaxed);
-                            if let Ok(mut failure) = failure.lock()
-                                && failure.as_ref().is_none_or(|(before, _, _)| seed < *before)
-                            {
-                                *failure = Some((seed, case, violation));
-                            }
-                        }
-                    }
-                    if let Ok(mut summary) = summary.lock() {
-                        summary.coverage.add(&coverage.unwrap_or_default());
-                        summary.digest = summary.digest.wrapping_add(digest);
-                    }
-                });
+                scope.spawn(work);
             }
         });
-        let mut summary = summary.into_inner().unwrap_or_default();
-        let failure = failure.into_inner().unwrap_or_default();
-        summary.failure = failure.map(|(seed, case, violation)| {
-            let stop = || progress.stop.load(Ordering::Relaxed);
-            let (case, violation) = shrink(&case, &violation, self.shrink, stop);
-            Failure {
-                seed,
-                case,
-                violation,
-            }
-        });
-        summary
+        let mut result = result.into_inner().unwrap_or_else(PoisonError::into_inner);
+        if let Some(failure) = &mut result.failure {
+            (failure.case, failure.violation) =
+                shrink(&failure.case, &failure.violation, self.shrink, is_stopped);
+        }
+        result
     }
-}
-
-/// Combines the digest of a run with its seed.
-fn seeded_digest(seed: u64, digest: &str) -> u128 {
-    let digest = u128::from_str_radix(digest, 16).unwrap_or(0);
-    digest.rotate_left((seed % 127) as u32) ^ u128::from(seed)
 }

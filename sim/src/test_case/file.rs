@@ -51,7 +51,7 @@ impl TestCase {
     /// # Errors
     /// Fails if the text is not a valid test case.
     pub fn parse(text: &str) -> Result<(Self, Option<ExpectedViolation>), ParseError> {
-        case_file::fields(text)?;
+        case_file::check_target(case_file::MAIN_TARGET, text)?;
         let file: File = case_file::from_yaml(text)?;
         debug_assert_eq!(file.format, FORMAT);
         let config = case_file::config::deserialize(file.config)

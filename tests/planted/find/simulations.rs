@@ -1,7 +1,7 @@
 //! Detects bugs with the simulations of the operator and of the owner that expires.
 
 use evenkeel_planted::{bugs::Bug, switch};
-use evenkeel_sim::{expiry, operator};
+use evenkeel_sim::{expiry, operator, search::Case as _};
 
 const SEEDS: u64 = 3000;
 
@@ -9,7 +9,7 @@ const SEEDS: u64 = 3000;
 pub fn find(bug: &Bug, simulation: &str, invariant: &str) -> Result<String, String> {
     let run = match simulation {
         "expiry" => expiry::run,
-        _ => operator::run,
+        _ => |seed, with_timeline| operator::TestCase::generate(seed).run(with_timeline),
     };
     let breaks = |seed: &u64| {
         let violation = switch::with_bug_on_thread(bug, || run(*seed, false).violation);

@@ -41,7 +41,8 @@ impl Simulation {
                 let _ = self.driver().fleet.handle.scale(group.clone(), *target);
             }
             Event::NewTemplate(group) => {
-                self.add_template(group, self.groups[group].target);
+                let target = self.groups.get(group).map_or(0, |spec| spec.target);
+                self.add_template(group, target);
                 let handle = &self.driver().fleet.handle;
                 let _ = handle.set_group(group.clone(), self.group_spec(group));
             }

@@ -6,10 +6,12 @@ mod inject;
 
 use self::{drivers::Driver, engine::EngineEvent};
 use super::{
-    RunResult, checks, client::SharedScheduler, monitor::SharedMonitor, plan::Plan,
-    scheduler::Scheduler,
+    checks, client::SharedScheduler, monitor::SharedMonitor, plan::Plan, scheduler::Scheduler,
 };
-use crate::engine::{Engine, default_engine};
+use crate::{
+    engine::{Engine, default_engine},
+    search::RunSummary,
+};
 use evenkeel::{
     PodTemplate,
     core::{
@@ -47,7 +49,7 @@ struct Simulation {
     rng: fastrand::Rng,
 }
 
-pub(super) async fn run(plan: Plan, with_timeline: bool) -> RunResult {
+pub(super) async fn run(plan: Plan, with_timeline: bool) -> RunSummary {
     let mut simulation = Simulation::new(plan, with_timeline);
     let plan = Arc::clone(&simulation.plan);
     simulation.start_driver();
