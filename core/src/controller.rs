@@ -114,11 +114,12 @@ impl Controller {
             self.resume_if_needed(change);
             self.desired.apply(change);
         }
+        let had_lease_failed = self.snapshot.leadership.has_failed;
         self.snapshot.observe(&self.config, at, &input);
         if let Some(change) = inherited {
             self.apply_own_change(at, change);
         }
-        self.update_schedulers(at, &input);
+        self.update_schedulers(at, &input, had_lease_failed);
         self.run_idle_check(at);
         let mut passes = 0;
         let PartialPlan { plan, visited } = loop {
@@ -228,7 +229,7 @@ impl Controller {
     }
 
     /// Updates the list, watch and lease scheduling from an input.
-    fn update_schedulers(&mut self, at: Time, input: &Input) {
+    fn update_schedulers(&mut self, at: Time, input: &Input, had_lease_failed: bool) {
         match input {
             Input::Listed { outcome, .. } => {
                 self.list_watch
@@ -238,9 +239,13 @@ impl Controller {
             Input::Lease(event) => {
                 self.handle_lease_event(at, event);
                 self.shutdown.on_lease_event(&self.config, at, event);
-                // The server is reachable again, so cut the list and watch backoffs short.
-                if let LeaseResult::Held { .. } | LeaseResult::Renewed { .. } = event {
-                    self.list_watch.on_reachable(&self.config, at);
+                let list_watch = &mut self.list_watch;
+                match event {
+                    LeaseResult::Held { .. } => list_watch.on_reachable(&self.config, at),
+                    LeaseResult::Renewed { .. } => {
+                        list_watch.on_lease_renewed(&self.config, at, had_lease_failed);
+                    }
+                    _ => {}
                 }
             }
             Input::LeaseUnchanged => {

@@ -10,6 +10,7 @@ mod large;
 mod layout;
 mod manual;
 mod observed;
+mod outages;
 mod probes;
 mod properties;
 mod purity;

@@ -148,6 +148,12 @@ impl Config {
     pub(crate) fn remembers_unlisted_removals(&self) -> bool {
         self.rules_version >= 5
     }
+
+    /// GROW-4: all writes were retried at once while the server was unreachable, and every renewal
+    /// of the lease ended the waits for that server.
+    pub(crate) fn probes_unreachable_server(&self) -> bool {
+        self.rules_version >= 5
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

@@ -197,6 +197,7 @@ pub(crate) struct Planner<'a> {
 
 impl<'a> Planner<'a> {
     fn new(snapshot: &'a Snapshot, desired: &'a Desired, config: &'a Config) -> Self {
+        let window = snapshot.limiter.limit(config.growing.max_in_flight);
         let in_flight = snapshot.limiter.others_in_flight;
         let mut planner = Self {
             snapshot,
@@ -204,7 +205,7 @@ impl<'a> Planner<'a> {
             config,
             groups: &[],
             gate: Gate::new(snapshot),
-            slots: config.growing.max_in_flight.saturating_sub(in_flight),
+            slots: window.saturating_sub(in_flight),
             shortfalls: Vec::new(),
             visits: Vec::new(),
             current: None,

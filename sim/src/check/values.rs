@@ -336,6 +336,7 @@ pub enum Answer {
     Invalid,
     Throttled,
     ServerError,
+    Unreachable,
     Timeout,
 }
 

@@ -30,6 +30,7 @@ mod orders_survive;
 mod paced_creates;
 mod pending_limit;
 mod private_pool_claims;
+mod probed_outage;
 pub mod properties;
 mod rollout_availability;
 mod serving_executors_stay;
@@ -338,6 +339,7 @@ pub fn all_invariants() -> Vec<Box<dyn Invariant>> {
         Box::<cost_budget::CostBudget>::default(),
         Box::<rollout_availability::RolloutAvailability>::default(),
         Box::<paced_creates::PacedCreates>::default(),
+        Box::<probed_outage::ProbedOutage>::default(),
         Box::<serving_executors_stay::ServingExecutorsStay>::default(),
         Box::<drain_deadlines::DrainDeadlines>::default(),
         Box::<orders_survive::OrdersSurvive>::default(),

@@ -347,3 +347,12 @@ growth-takes-the-quota:
     - file: core/src/rules/grow/plan.rs
       text: if preferred.is_empty() {
       becomes: if preferred.is_empty() || PLANTED {
+
+outage-gets-all-writes:
+  rule: GROW-4
+  what: after each pause, all writes are retried against an unreachable server
+  found-by: [scenarios, S26]
+  edits:
+    - file: core/src/rules/grow/limiter.rs
+      text: match self.is_unreachable {
+      becomes: match self.is_unreachable && !PLANTED {

@@ -30,6 +30,9 @@ pub(crate) struct ConcurrencyLimiter {
     /// has been no such error.
     #[serde(rename = "suspect")]
     failing_source: Option<RequestSource>,
+    /// Whether the last write could not be sent, and no request has reached the server since.
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    is_unreachable: bool,
 }
 
 /// The group and verb of a request. Errors that are limited to one source do not indicate a
@@ -66,6 +69,7 @@ impl Default for ConcurrencyLimiter {
             hold: None,
             tries: 0,
             failing_source: None,
+            is_unreachable: false,
         }
     }
 }
@@ -74,6 +78,15 @@ impl ConcurrencyLimiter {
     /// Returns the hold that pauses all writes, if it is active at `now`.
     pub fn active_hold(&self, now: Time) -> Option<Hold> {
         self.hold.filter(|hold| hold.until > now)
+    }
+
+    /// Returns how many writes may be in flight in a window of `size`. A single write is enough to
+    /// detect that an unreachable server is back.
+    pub fn limit(&self, size: u32) -> u32 {
+        match self.is_unreachable {
+            true => size.min(1),
+            false => size,
+        }
     }
 
     /// Updates the limiter with a response. `newest` is the last issued action: failures of actions
@@ -93,6 +106,13 @@ impl ConcurrencyLimiter {
             &mut self.others_in_flight
         };
         *in_flight = in_flight.saturating_sub(1);
+        self.is_unreachable = match response.outcome {
+            Outcome::Refused(Refusal::NotSent(_) | Refusal::Unauthorized) => {
+                config.probes_unreachable_server()
+            }
+            Outcome::Refused(Refusal::TooLate) => self.is_unreachable,
+            _ => false,
+        };
         match response.outcome {
             Outcome::Refused(Refusal::Throttled { retry_after_ms }) => {
                 self.pause_writes(config, now, HoldReason::Throttled, retry_after_ms.map(Span));
@@ -130,8 +150,16 @@ impl ConcurrencyLimiter {
     /// Records that the server is responding again, and ends a hold that was caused by its being
     /// unreachable.
     pub fn on_reachable(&mut self) {
-        self.failing_source = None;
+        (self.failing_source, self.is_unreachable) = (None, false);
         self.hold.take_if(|it| it.reason == HoldReason::Unreachable);
+    }
+
+    /// Records a renewal of the lease. It shows that an unreachable server is back only if it
+    /// `has_recovered` from a failure, because a lease file can be renewed throughout an outage.
+    pub fn on_lease_renewed(&mut self, has_recovered: bool) {
+        if has_recovered || !self.is_unreachable {
+            self.on_reachable();
+        }
     }
 
     /// Records a server error for `source`. Returns `true` if a different source has failed too,

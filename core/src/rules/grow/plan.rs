@@ -370,10 +370,10 @@ impl<'a> Planner<'a> {
         let (snapshot, growing) = (self.snapshot, &self.config.growing);
         let pending = growing.max_pending.unwrap_or(u64::MAX);
         let executors = growing.max_executors.unwrap_or(u64::MAX);
-        let window = match growing.ramp {
+        let window = snapshot.limiter.limit(match growing.ramp {
             Ramp::Governed => snapshot.limiter.window,
             Ramp::Fixed { .. } => growing.max_in_flight,
-        };
+        });
         let existing = self.sum(|tally| tally.counting + tally.stopping);
         let used = self.fleet_pending() + released;
         Capacity {

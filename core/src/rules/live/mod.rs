@@ -42,6 +42,9 @@ pub(crate) struct Leadership {
     /// fleet's objects.
     #[serde(default, rename = "nowhere")]
     pub namespace_missing: bool,
+    /// Whether the last lease request has failed.
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    pub has_failed: bool,
 }
 
 impl Leadership {
@@ -82,6 +85,8 @@ impl Leadership {
 impl Reducer<'_> {
     pub(crate) fn apply_lease_event(&mut self, event: &LeaseResult) {
         self.leadership.namespace_missing = *event == LeaseResult::Failed(Failure::Server(404));
+        let had_failed = self.leadership.has_failed;
+        self.leadership.has_failed = matches!(event, LeaseResult::Failed(_));
         match event {
             LeaseResult::Held {
                 incarnation,
@@ -109,7 +114,7 @@ impl Reducer<'_> {
                 }
             }
             LeaseResult::Renewed { until } => {
-                self.limiter.on_reachable();
+                self.limiter.on_lease_renewed(had_failed);
                 if self.leadership.is_held() {
                     self.leadership.held_until = Some(*until);
                     self.leadership.needs_write_back = false;

@@ -3,6 +3,7 @@
 use crate::{
     config::Config,
     controller::Controller,
+    input::Failure,
     observed::{Error, Input, Listing, WatchEnd, WatchEvent},
     output::Output,
     plan::WakeReason,
@@ -37,6 +38,9 @@ pub(crate) struct ListWatch {
     resume_from: Option<Revision>,
     /// Whether the open watch must be replaced because the cluster was rolled back (SEE-2).
     reopen: bool,
+    /// Whether the last list or watch has failed because the server was unreachable.
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    is_unreachable: bool,
     /// A counter that makes each jitter value different.
     #[serde(rename = "draws")]
     jitter_counter: u64,
@@ -100,6 +104,7 @@ impl ListWatch {
             .in_flight_list
             .take()
             .is_some_and(|list| list.include_kept);
+        self.is_unreachable = matches!(outcome, Err(it) if it.failure == Failure::Unreachable);
         match outcome {
             Ok(listing) if !snapshot.view.discarded => {
                 self.list_tries = 0;
@@ -130,6 +135,10 @@ impl ListWatch {
     }
 
     pub fn on_watch_event(&mut self, config: &Config, at: Time, event: &WatchEvent) {
+        self.is_unreachable = matches!(
+            event,
+            WatchEvent::Ended(WatchEnd::Failed(it)) if it.failure == Failure::Unreachable
+        );
         if let WatchEvent::Ended(end) = event {
             let silent_for = self.watch.take().map(|open| at.since(open.last_activity));
             // Proxies close idle watches. That is not an error, however often it happens, so reset
@@ -166,6 +175,15 @@ impl ListWatch {
         self.watch_after = self.watch_after.min(at.after(retry_delay(config, 0)));
         self.list_tries = 0;
         self.watch_tries = 0;
+        self.is_unreachable = false;
+    }
+
+    /// GROW-4: records a renewal of the lease. It shows that an unreachable server is back only if
+    /// it `has_recovered` from a failure.
+    pub fn on_lease_renewed(&mut self, config: &Config, at: Time, has_recovered: bool) {
+        if has_recovered || !self.is_unreachable || !config.probes_unreachable_server() {
+            self.on_reachable(config, at);
+        }
     }
 
     /// Requests the final list that includes kept pods, and returns whether it has completed.

@@ -77,6 +77,7 @@ impl Harness {
             }
             Answer::Timeout | Answer::Silence => Outcome::Unclear(Failure::TimedOut.into()),
             Answer::ServerError => Outcome::Unclear(Failure::Server(500).into()),
+            Answer::Unreachable => refused(Refusal::NotSent(Failure::Unreachable.into())),
             Answer::Exists => match action {
                 Action::Create { .. } => {
                     self.apply_action(action);
@@ -260,6 +261,7 @@ impl Harness {
         Some(match consume_reply(&mut self.replies.list).answer {
             Answer::Timeout | Answer::Lost => Failure::TimedOut,
             Answer::ServerError => Failure::Server(500),
+            Answer::Unreachable => Failure::Unreachable,
             Answer::Throttled => Failure::Throttled,
             Answer::Forbidden => Failure::Forbidden,
             _ => return None,
