@@ -38,6 +38,9 @@ pub struct Plan {
     /// Groups that wait for quota, and try a create now because another group wants to grow (GROW-2).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub quota_turns: Vec<Group>,
+    /// Groups whose next create begins to wait for such turns (GROW-2).
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub quota_waits: BTreeSet<Group>,
     /// Ghosts that start to drain, because they may have a task (SEE-3, SERVICE).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ghosts: Vec<ExecutorId>,
@@ -64,6 +67,7 @@ impl Plan {
             && self.rolled.is_empty()
             && self.deferred.is_empty()
             && self.quota_turns.is_empty()
+            && self.quota_waits.is_empty()
             && self.ghosts.is_empty()
     }
 }

@@ -154,6 +154,12 @@ impl Config {
     pub(crate) fn probes_unreachable_server(&self) -> bool {
         self.rules_version >= 5
     }
+
+    /// GROW-2: a preferred create was sent again whenever its refusal was 2 seconds old, however long
+    /// the other group had waited or failed.
+    pub(crate) fn paces_quota_turns(&self) -> bool {
+        self.rules_version >= 5
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

@@ -177,6 +177,10 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
             spec.sidecar |= rng.percent(50);
         }
     }
+    if has(Kind::Quota) && size == Size::Small {
+        let rng = &mut Generator::named_stream(seed, "crowded quota");
+        happenings.extend(generate_crowded_quota(rng, &mut case));
+    }
     happenings.retain(|happening| happening.at.0 < duration.0);
     happenings.sort_by_key(|happening| happening.at);
     case.happenings = happenings;
@@ -259,6 +263,31 @@ fn generate_groups(rng: &mut Generator, size: Size, kinds: &[Kind]) -> BTreeMap<
             )
         })
         .collect()
+}
+
+/// Sometimes adds so many groups that their turns at a quota take longer than a refusal is valid
+/// (GROW-2). Returns a quota that is too small for them from the start.
+fn generate_crowded_quota(rng: &mut Generator, case: &mut TestCase) -> Option<Happening> {
+    if !rng.percent(30) {
+        return None;
+    }
+    let count = 4 + rng.below(6);
+    for index in 0..count {
+        let spec = GroupSpec {
+            target: 2,
+            sidecar: false,
+            spot: false,
+        };
+        case.groups.insert(format!("q{index}").into(), spec);
+    }
+    case.cluster.latency = Span(400);
+    Some(Happening {
+        at: Time(0),
+        what: Event::Quota {
+            pods: 1 + rng.below(count / 2),
+            lasts: rng.span(60_000, 400_000),
+        },
+    })
 }
 
 fn generate_cluster(rng: &mut Generator, size: Size) -> Cluster {

@@ -1,5 +1,5 @@
 //! L6: a group that has no pod because of a quota does not starve. No other group adds to its pods,
-//! unless the quota has just refused that group again (GROW-2).
+//! unless the quota has refused that group again, at most 2 s before the other began to wait (GROW-2).
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::core::{
@@ -7,7 +7,7 @@ use evenkeel::core::{
     config::Ramp,
     observed::{Input, Outcome, Refusal},
     output::{Action, Notice},
-    plan::{Class, GroupStatus, Unmet},
+    plan::{Class, GroupStatus, Unfilled, Unmet},
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,6 +23,11 @@ pub struct FairQuota {
     backing_off: BTreeSet<(u32, Group)>,
     /// The groups that have sent a create in the current step, with its time.
     created: BTreeMap<Group, Time>,
+    /// Since when each group's next create has been due. The turns of many groups can take longer
+    /// than a refusal is valid.
+    waiting: BTreeMap<(u32, Group), Time>,
+    /// The time of the current step.
+    now: Time,
 }
 
 fn has_pods(status: &GroupStatus) -> bool {
@@ -38,10 +43,36 @@ fn created_group(action: &Action) -> Option<&Group> {
 
 impl FairQuota {
     fn check_step(&mut self, process: u32, status: &Status, ground_truth: &GroundTruth) -> Result {
-        let mut created = std::mem::take(&mut self.created).into_iter();
-        let growing = created.find(|(group, _)| status.groups.get(group).is_some_and(has_pods));
-        let Some(((growing, now), model)) = growing.zip(ground_truth.processes.get(&process))
-        else {
+        for (group, now) in std::mem::take(&mut self.created) {
+            let since = self.waiting.remove(&(process, group.clone()));
+            if status.groups.get(&group).is_some_and(has_pods) {
+                self.check_growth(process, &group, since.unwrap_or(now), status, ground_truth)?;
+            }
+        }
+        for (group, status) in &status.groups {
+            let mut reasons = [Unmet::Quota, Unmet::Ramp].iter();
+            let is_due = |it: &Unfilled| it.until.is_none_or(|until| until <= self.now);
+            if reasons.any(|reason| status.unmet.get(reason).is_some_and(is_due)) {
+                self.waiting
+                    .entry((process, group.clone()))
+                    .or_insert(self.now);
+            } else if status.unmet.is_empty() {
+                self.waiting.remove(&(process, group.clone()));
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks a create of the group `growing`, which has been due `since` then.
+    fn check_growth(
+        &self,
+        process: u32,
+        growing: &Group,
+        since: Time,
+        status: &Status,
+        ground_truth: &GroundTruth,
+    ) -> Result {
+        let Some(model) = ground_truth.processes.get(&process) else {
             return Ok(());
         };
         for (group, status) in &status.groups {
@@ -51,7 +82,7 @@ impl FairQuota {
                 && status.short_for(Unmet::Quota) > 0
                 && !self.backing_off.contains(&key)
                 && !open.any(|open| created_group(&open.action) == Some(group));
-            let waited = self.refused.get(&key).map(|at| now.since(*at));
+            let waited = self.refused.get(&key).map(|at| since.since(*at));
             if let Some(waited) = waited.filter(|waited| starves && *waited > REFUSAL_VALIDITY) {
                 return violated(format!(
                     "group {growing} grows, although group {group} has no pod and has not tried the \
@@ -81,6 +112,9 @@ impl Invariant for FairQuota {
         // With a fixed ramp, a group may have to wait for its next batch.
         if ground_truth.config.growing.ramp != Ramp::Governed {
             return Ok(());
+        }
+        if let Fact::Input { at, .. } = fact {
+            self.now = *at;
         }
         match fact {
             Fact::Input {

@@ -34,6 +34,7 @@ mod probed_outage;
 pub mod properties;
 mod rollout_availability;
 mod serving_executors_stay;
+mod slowing_retries;
 mod status_explains_shortfall;
 mod termination;
 mod unique_ids;
@@ -339,6 +340,7 @@ pub fn all_invariants() -> Vec<Box<dyn Invariant>> {
         Box::<cost_budget::CostBudget>::default(),
         Box::<rollout_availability::RolloutAvailability>::default(),
         Box::<paced_creates::PacedCreates>::default(),
+        Box::<slowing_retries::SlowingRetries>::default(),
         Box::<probed_outage::ProbedOutage>::default(),
         Box::<serving_executors_stay::ServingExecutorsStay>::default(),
         Box::<drain_deadlines::DrainDeadlines>::default(),

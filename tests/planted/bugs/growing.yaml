@@ -356,3 +356,17 @@ outage-gets-all-writes:
     - file: core/src/rules/grow/limiter.rs
       text: match self.is_unreachable {
       becomes: match self.is_unreachable && !PLANTED {
+
+quota-turns-never-slow-down:
+  rule: GROW-2
+  what: the turns of preferred groups go stale while another group waits for them, so their retries never slow down
+  found-by: [scenarios, S25]
+  edits:
+    - file: core/src/flight/rules.rs
+      text: |-
+        pub(crate) fn paces_quota_turns(&self) -> bool {
+      becomes: |-
+        pub(crate) fn paces_quota_turns(&self) -> bool {
+            if PLANTED {
+                return false;
+            }

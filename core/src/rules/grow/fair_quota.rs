@@ -3,9 +3,12 @@
 //!
 //! The controller knows neither the quota's size nor whether two groups need the same resource. It
 //! therefore reserves nothing, and only lets the preferred create go first.
+//!
+//! A turn is an exception to FAIL-3's delays, so it has two limits. A create waits for at most one
+//! turn of each preferred group, and a group whose own creates fail causes ever fewer turns.
 
 use crate::{
-    plan::Reason,
+    plan::{Reason, WakeReason},
     reconcile::{GroupSummary, Planner},
     rules::fail::hold::{HoldReason, QUOTA_UPDATE_DELAY},
     snapshot::{GroupState, Reducer},
@@ -24,9 +27,30 @@ pub(crate) struct QuotaTurn {
     /// The highest number of pods so far, limited to the target. Creates below it are replacements.
     peak: u64,
     /// Since when the group has had creates in flight.
-    pub created_at: Option<Time>,
+    created_at: Option<Time>,
     /// When a quota last refused a create.
     pub refused_at: Option<Time>,
+    /// Since when the group's next create has waited for preferred groups.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    waiting_since: Option<Time>,
+    /// When the group sent the first create after its last successful one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    trying_since: Option<Time>,
+}
+
+impl QuotaTurn {
+    /// Records that the group sends a create. Only a group with rivals needs the times.
+    pub fn on_create_sent(&mut self, now: Time, has_rivals: bool) {
+        let now = has_rivals.then_some(now);
+        self.created_at = self.created_at.or(now);
+        self.trying_since = self.trying_since.or(now);
+        self.waiting_since = None;
+    }
+
+    /// Records that one of the group's creates has succeeded.
+    pub fn on_created(&mut self) {
+        self.trying_since = None;
+    }
 }
 
 impl GroupState {
@@ -41,6 +65,10 @@ impl GroupState {
         self.quota_turn.peak = self.quota_turn.peak.max(self.pods()).min(self.target());
         if self.tally.create_in_flight == 0 {
             self.quota_turn.created_at = None;
+        }
+        let pods = self.pods();
+        if pods >= self.target() && pods == u64::from(self.tally.counting) {
+            (self.quota_turn.waiting_since, self.quota_turn.trying_since) = (None, None);
         }
     }
 }
@@ -72,9 +100,26 @@ pub(super) struct Claimant {
     /// The reason that the waiting groups report.
     pub reason: Reason,
     /// When the others must be planned again, even without a response.
-    pub until: Option<Time>,
+    until: Option<Time>,
     /// Whether the group has to be given a turn, because it would not retry by itself now.
-    pub needs_turn: bool,
+    needs_turn: bool,
+    /// When a quota last refused the group, unless a pod has ended or a create has succeeded since.
+    refused_at: Option<Time>,
+}
+
+impl Claimant {
+    /// Returns whether the claimant has had its turn before the next create of `rival`.
+    fn has_yielded_to(&self, rival: &GroupState, now: Time) -> bool {
+        let since = rival.quota_turn.waiting_since.unwrap_or(now);
+        self.refused_at.is_some_and(|at| at.after(TURN) > since)
+    }
+
+    /// Returns from when `rival` may have the claimant's create sent early. The delay after a
+    /// refusal equals the time for which the rival had been failing, so it doubles.
+    fn turn_at(&self, rival: &GroupState) -> Option<Time> {
+        let (refused_at, since) = self.refused_at.zip(rival.quota_turn.trying_since)?;
+        Some(refused_at.after(refused_at.since(since)))
+    }
 }
 
 impl Planner<'_> {
@@ -112,11 +157,15 @@ impl Planner<'_> {
     pub(super) fn claimant(&self, index: usize, sends: bool) -> Option<Claimant> {
         let (summary, now) = (&self.groups[index], self.gate.now);
         let state = summary.state;
+        let is_refused = (state.hold)
+            .is_some_and(|it| it.reason == HoldReason::Quota && !it.succeeded_since)
+            && self.config.paces_quota_turns();
         let claimant = |until, needs_turn| Claimant {
             pods: state.pods(),
             reason: state.slow_start.map_or(Reason::Ramp, |_| Reason::Quota),
             until,
             needs_turn,
+            refused_at: state.quota_turn.refused_at.filter(|_| is_refused && !sends),
         };
         if sends {
             return Some(claimant(None, false));
@@ -155,15 +204,45 @@ impl Planner<'_> {
         summary: &GroupSummary<'_>,
         claimant: &Claimant,
         is_contended: bool,
+        now: Time,
     ) -> u32 {
+        if claimant.has_yielded_to(summary.state, now) {
+            return u32::MAX;
+        }
         let limit = Self::entitlement(summary, is_contended);
         let used = summary.state.pods() + u64::from(summary.state.tally.create_in_flight);
         let allowance = limit.min(claimant.pods + 1).saturating_sub(used);
         u32::try_from(allowance).unwrap_or(u32::MAX)
     }
+
+    /// Plans the turn of the group at `index`, for which the groups at `rivals` wait.
+    pub(super) fn plan_turn(&mut self, index: usize, claimant: &Claimant, rivals: &[usize]) {
+        let groups = self.groups;
+        let rivals = rivals.iter().map(|index| &groups[*index]);
+        let Some(turn_at) = rivals.clone().map(|it| claimant.turn_at(it.state)).min() else {
+            return;
+        };
+        self.wake_at(claimant.until, WakeReason::Quota);
+        if claimant.needs_turn && (turn_at.is_none() || self.check_due(turn_at, WakeReason::Quota))
+        {
+            self.plan.quota_turns.push(groups[index].group.clone());
+        }
+        if claimant.reason == Reason::Quota && self.config.paces_quota_turns() {
+            let new = rivals.filter(|it| it.state.quota_turn.waiting_since.is_none());
+            self.plan.quota_waits.extend(new.map(|it| it.group.clone()));
+        }
+    }
 }
 
 impl Reducer<'_> {
+    /// Records that a group's next create begins to wait for the turns of preferred groups.
+    pub(crate) fn begin_quota_wait(&mut self, group: &Group) {
+        let now = self.now;
+        if let Some(state) = self.groups.get_mut(group) {
+            state.quota_turn.waiting_since = Some(now);
+        }
+    }
+
     /// Lets a group that waits for quota try one create now.
     pub(crate) fn grant_quota_turn(&mut self, group: &Group) {
         let now = self.now;

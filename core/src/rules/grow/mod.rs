@@ -99,8 +99,7 @@ impl Reducer<'_> {
         };
         if action.is_some() {
             state.count_batch_create(config, now);
-            let created_at = &mut state.quota_turn.created_at;
-            *created_at = created_at.or(has_rivals.then_some(now));
+            state.quota_turn.on_create_sent(now, has_rivals);
         }
         // A retry of an unclear create is not a probe, because its pod may already exist.
         if !unclear {
@@ -195,6 +194,7 @@ impl Reducer<'_> {
             let config = reducer.config;
             if let Some(state) = reducer.groups.get_mut(&executor.group) {
                 state.on_created(config, now);
+                state.quota_turn.on_created();
                 let index = state.template_index(config.group(&executor.group), executor.template);
                 if let Some(index) = index {
                     state.templates.forget_refusals(index);

@@ -155,12 +155,15 @@ impl<'a> Planner<'a> {
             let Some(claimant) = self.claimant(index, sends) else {
                 continue;
             };
-            let allowance =
-                |demand: &Demand<'_>| Self::creates_before(demand.summary, &claimant, is_contended);
-            let is_overtaken =
-                (demands.iter()).any(|it| it.index != index && counts[it.index] > allowance(it));
+            let now = self.gate.now;
+            let allowance = |demand: &Demand<'_>| {
+                Self::creates_before(demand.summary, &claimant, is_contended, now)
+            };
+            let overtakes =
+                |it: &&Demand<'_>| it.index != index && counts[it.index] > allowance(it);
+            let rivals = Vec::from_iter(demands.iter().filter(overtakes).map(|it| it.index));
             // Without a known quota, all groups resume together, which keeps their turns fair.
-            let waits_too = is_overtaken && !is_contended && !sends;
+            let waits_too = !rivals.is_empty() && !is_contended && !sends;
             for demand in demands.iter_mut() {
                 let allowance = allowance(demand);
                 if demand.index == index && !waits_too || allowance >= demand.batch_capacity {
@@ -172,12 +175,7 @@ impl<'a> Planner<'a> {
                     false => demand.batch_capacity = allowance,
                 }
             }
-            if is_overtaken {
-                self.wake_at(claimant.until, WakeReason::Quota);
-                let group = self.groups[index].group;
-                let turn = claimant.needs_turn.then(|| group.clone());
-                self.plan.quota_turns.extend(turn);
-            }
+            self.plan_turn(index, &claimant, &rivals);
         }
     }
 

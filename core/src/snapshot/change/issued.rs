@@ -27,6 +27,9 @@ impl Reducer<'_> {
         for group in &plan.quota_turns {
             self.grant_quota_turn(group);
         }
+        for group in &plan.quota_waits {
+            self.begin_quota_wait(group);
+        }
         for (group, olds) in &plan.rolls {
             self.on_rollout_issued(group, olds);
         }
