@@ -155,6 +155,9 @@ pub struct Checkpoint {
     /// (FAIL-1). A fleet that an earlier version has run counts as having worked.
     #[serde(skip_serializing_if = "crate::is_default")]
     pub never_worked: bool,
+    /// The hashes of the templates that have most recently worked in such a fleet (FAIL-1).
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub worked: Vec<u64>,
     /// The startup failures that may still put a group in backoff, in the same form as `failures`
     /// (FAIL-2).
     pub startup_failures: Vec<(Group, u64)>,
@@ -194,6 +197,15 @@ pub enum Removal {
 }
 
 impl Checkpoint {
+    /// Returns the part that still applies after a shutdown has removed all executors (LIVE-4).
+    #[must_use]
+    pub fn for_next_run(self) -> Self {
+        Self {
+            worked: self.worked,
+            ..Self::default()
+        }
+    }
+
     /// Returns a copy with all ages cleared. Ages grow on every read, so they must be ignored when
     /// comparing checkpoints.
     pub(crate) fn without_ages(&self) -> Self {
@@ -229,6 +241,9 @@ impl Hash for Checkpoint {
         }
         if self.never_worked {
             self.never_worked.hash(state);
+        }
+        if !self.worked.is_empty() {
+            self.worked.hash(state);
         }
         if self.suspended || !self.removals.is_empty() {
             (self.suspended, &self.removals).hash(state);

@@ -486,7 +486,8 @@ impl FleetBuilder {
             let identity = self.identity.or_else(simulated);
             let identity = identity.unwrap_or_else(|| Identity::of_this_process(None));
             let keeper = LeaseKeeper::new(identity, config.living.lease_duration);
-            let keeper = keeper.with_numbers(numbers.clone());
+            let mut keeper = keeper.with_numbers(numbers.clone());
+            keeper.is_local = cluster.info().runs_processes;
             (Lease::On(Box::new(keeper)), numbers)
         } else {
             (Lease::Off, Numbers::without_lease())

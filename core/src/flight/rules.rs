@@ -160,6 +160,12 @@ impl Config {
     pub(crate) fn paces_quota_turns(&self) -> bool {
         self.rules_version >= 5
     }
+
+    /// FAIL-1: the halt of a fleet without a budget stopped its probes, and the templates that had
+    /// worked were not recorded.
+    pub(crate) fn recovers_from_halts(&self) -> bool {
+        self.rules_version >= 5
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

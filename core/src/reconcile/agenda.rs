@@ -47,6 +47,7 @@ pub(crate) struct Visit {
 struct Context {
     blocked: Option<(Reason, Option<Time>)>,
     stopped: Option<Reason>,
+    halted: bool,
     leader_since: Time,
     shutdown: Option<Shutdown>,
     suspended: bool,
@@ -61,6 +62,7 @@ impl Context {
         Self {
             blocked: planner.gate.blocking_reason(),
             stopped: planner.stopped,
+            halted: snapshot.is_halted(),
             leader_since: snapshot.leadership.since,
             shutdown: planner.desired.shutdown,
             suspended: planner.desired.suspended,

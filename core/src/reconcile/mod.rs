@@ -211,7 +211,7 @@ impl<'a> Planner<'a> {
             current: None,
             exhausted: [false; 3],
             delete_budget: DeleteBudget::default(),
-            stopped: snapshot.budget.halted.then_some(Reason::Halted),
+            stopped: (snapshot.budget.forbids_creates(config)).then_some(Reason::Halted),
             plan: Plan::default(),
         };
         if let Some((at, limit)) = snapshot.next_cost_limit(config) {
@@ -224,6 +224,10 @@ impl<'a> Planner<'a> {
         if snapshot.budget.halted && config.halt_can_expire() {
             let expiry = snapshot.budget.next_expiry(config.failing.failure_window);
             planner.wake_at(expiry, WakeReason::Probe);
+        }
+        if snapshot.budget.halted && config.probes_while_halted() {
+            let works_at = snapshot.track_record.next_candidate_at();
+            planner.wake_at(works_at, WakeReason::Probe);
         }
         if let Some((at, _, reason)) = snapshot.index.deadlines.get_min() {
             planner.wake_at(*at, *reason);
@@ -346,6 +350,12 @@ impl<'a> Planner<'a> {
         executors: u64,
         until: Option<Time>,
     ) {
+        // FAIL-1: a fleet that probes while it is halted reports the halt.
+        let is_halted = self.snapshot.budget.halted && self.config.probes_while_halted();
+        let (reason, until) = match reason {
+            Reason::BackingOff if is_halted => (Reason::Halted, None),
+            _ => (reason, until),
+        };
         if executors > 0 {
             self.shortfalls[index].add(reason, executors, until);
         }

@@ -112,8 +112,9 @@ impl Planner<'_> {
     /// to remove.
     fn stop_reason(&self, summary: &GroupSummary<'_>) -> Option<Reason> {
         let closed = self.gate.closed;
+        let halted = self.snapshot.is_halted().then_some(Reason::Halted);
         match self.desired.shutdown {
-            None => closed.or(self.stopped),
+            None => closed.or(halted).or(self.stopped),
             Some(Shutdown::Drain | Shutdown::Delete) if summary.excess() > 0 => closed,
             Some(_) => None,
         }

@@ -381,7 +381,7 @@ impl Snapshot {
         groups.filter_map(|(group, state)| Some((group, state.gang.cooldown_until(self.now)?)))
     }
 
-    /// Returns whether the failure budget is exhausted, so that no executor is created (FAIL-1).
+    /// Returns whether the fleet is halted after too many failures (FAIL-1).
     #[must_use]
     pub fn is_halted(&self) -> bool {
         self.budget.halted

@@ -91,6 +91,8 @@ pub enum Step {
     Shutdown(Shutdown),
     /// Crashes the controller, which loses its in-memory state, and starts a new one.
     Crash(CrashKeys),
+    /// Starts the fleet again after a shutdown has removed its executors.
+    Restart(CrashKeys),
     /// Makes the controller lose or reacquire the lease.
     Lease(LeaseStep),
     /// Asserts everything that the controller did since the previous expectation.
@@ -218,7 +220,7 @@ pub struct ClaimStep {
     pub created: Option<Ago>,
 }
 
-/// The argument of a `crash` step.
+/// The argument of a `crash` or `restart` step.
 #[derive(Debug, Deserialize)]
 #[serde(
     deny_unknown_fields,
@@ -311,6 +313,7 @@ impl Step {
             Self::RemoveGroup(_) => "remove_group",
             Self::Shutdown(_) => "shutdown",
             Self::Crash(_) => "crash",
+            Self::Restart(_) => "restart",
             Self::Lease(_) => "lease",
             Self::Expect(_) => "expect",
             Self::ExpectWithin(_) => "expect_within",

@@ -299,18 +299,21 @@ impl<'a> Runner<'a> {
                     ..DesiredChange::default()
                 }))?;
             }
-            Step::Crash(keys) => {
+            Step::Crash(keys) | Step::Restart(keys) => {
                 let path = FieldPath::default()
                     .then("steps")
                     .then(index)
-                    .then("crash")
+                    .then(run_step.key())
                     .then("list");
                 let crashed_incarnation = self.harness.incarnation();
                 let views = self.build_list(&keys.list, crashed_incarnation, &path)?;
                 let memory = self.harness.crash();
                 let full_desired_state = self.full_desired_state();
                 self.harness.send(full_desired_state);
-                self.harness.start(crashed_incarnation + 1, memory, views)?;
+                match run_step {
+                    Step::Restart(_) => self.harness.start(1, memory.for_next_run(), views)?,
+                    _ => self.harness.start(crashed_incarnation + 1, memory, views)?,
+                }
             }
             Step::Lease(LeaseStep::Lost) => harness.lose_lease()?,
             Step::Lease(LeaseStep::Won) => harness.win_lease()?,

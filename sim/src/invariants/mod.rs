@@ -17,6 +17,7 @@ mod executor_limit;
 mod fact;
 mod fair_quota;
 pub mod ground_truth;
+mod halts_keep_probing;
 mod justified_deletes;
 mod labels_and_owner;
 mod loss_reporting;
@@ -348,6 +349,7 @@ pub fn all_invariants() -> Vec<Box<dyn Invariant>> {
         Box::<convergence::Convergence>::default(),
         Box::<fair_quota::FairQuota>::default(),
         Box::<no_halt_after_work::NoHaltAfterWork>::default(),
+        Box::<halts_keep_probing::HaltsKeepProbing>::default(),
         Box::<busy_executors_stay::BusyExecutorsStay>::default(),
         Box::<no_phantom_executors::NoPhantomExecutors>::default(),
         Box::<bounded_start_attempts::BoundedStartAttempts>::default(),

@@ -18,6 +18,24 @@ work-is-forgotten:
       text: self.track_record.has_worked = true;
       becomes: self.track_record.has_worked = !PLANTED;
 
+halt-stops-probes:
+  rule: FAIL-1
+  what: a fleet that an outage has halted at its start stays halted when the outage is over
+  found-by: [scenarios, L7]
+  edits:
+    - file: core/src/rules/fail/mod.rs
+      text: self.halted && !config.probes_while_halted()
+      becomes: self.halted && (PLANTED || !config.probes_while_halted())
+
+stop-forgets-work:
+  rule: FAIL-1
+  what: after a clean stop, a fleet that has worked halts like one that never has
+  found-by: [scenarios]
+  edits:
+    - file: core/src/rules/fail/mod.rs
+      text: "&& !self.has_proven_template()"
+      becomes: "&& (PLANTED || !self.has_proven_template())"
+
 backoff-for-all:
   rule: FAIL-2
   what: the backoff of one group blocks all other groups

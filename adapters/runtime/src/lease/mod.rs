@@ -44,6 +44,8 @@ pub struct LeaseKeeper {
     rolls: Option<Rolls>,
     /// The targets, if they are stored in the Lease.
     targets: Option<Arc<SavedTargets>>,
+    /// Whether the Lease may outlive the fleet to preserve its checkpoint, because it is only a file.
+    pub(super) is_local: bool,
 }
 
 /// Returns the result of a lease operation when leasing is disabled. No other process uses the
@@ -110,6 +112,7 @@ impl LeaseKeeper {
             numbers: None,
             rolls: None,
             targets: None,
+            is_local: false,
         }
     }
 
@@ -442,12 +445,15 @@ impl LeaseKeeper {
     }
 
     /// Builds the request that deletes the Lease when the fleet ends. If executor numbers were
-    /// used, the Lease is kept to preserve the numbering, with no holder and the rest of its state
-    /// reset.
+    /// used, or a local Lease has a checkpoint for the next run, the Lease is kept to preserve
+    /// those, with no holder and the rest of its state reset.
     fn remove_request(&self, wall: Timestamp, last_known: &Lease) -> LeaseRequest {
         let numbering = Numbering::read(&last_known.spec.annotations);
         let numbers = self.numbers.as_ref();
-        let Some(numbering) = numbers.and_then(|numbers| numbers.final_numbering(numbering)) else {
+        let numbering = numbers.and_then(|numbers| numbers.final_numbering(numbering));
+        let memory = restore_checkpoint(&last_known.spec.annotations, wall).for_next_run();
+        let is_kept = self.is_local && memory != Checkpoint::default();
+        let Some(numbering) = numbering.or(is_kept.then(Numbering::default)) else {
             return LeaseRequest::Delete {
                 uid: last_known.uid.clone(),
                 revision: last_known.revision,
@@ -460,7 +466,7 @@ impl LeaseKeeper {
             renewed: Some(wall),
             ..last_known.spec.clone()
         };
-        save_checkpoint(&mut spec.annotations, &Checkpoint::default(), wall);
+        save_checkpoint(&mut spec.annotations, &memory, wall);
         Rolls::default().write(&mut spec.annotations);
         SavedTargets::default().write(&mut spec);
         numbering.write(&mut spec.annotations);

@@ -27,6 +27,19 @@ impl Config {
     pub(crate) fn halt_can_expire(&self) -> bool {
         self.failing.has_no_budget() && self.expires_halts()
     }
+
+    /// FAIL-1: returns whether a halted fleet continues its backoffs, and recovers as soon as an
+    /// executor has worked.
+    pub(crate) fn probes_while_halted(&self) -> bool {
+        self.failing.has_no_budget() && self.recovers_from_halts()
+    }
+}
+
+impl FailureBudget {
+    /// FAIL-1: returns whether a halt forbids all creates.
+    pub fn forbids_creates(&self, config: &Config) -> bool {
+        self.halted && !config.probes_while_halted()
+    }
 }
 
 impl<S: Scope> Reducer<'_, S> {
@@ -179,11 +192,10 @@ impl<S: Scope> Reducer<'_, S> {
         let oldest = (count > max_kept).then(|| history.pop_front()).flatten();
         if !is_exempt {
             let is_over_budget = count > limit;
-            if is_over_budget && self.config.failing.halts_over_budget()
-                || self.cannot_start(group, cause, is_over_budget)
-            {
-                self.budget.halted = true;
-            } else if is_over_budget {
+            let halts = is_over_budget && self.config.failing.halts_over_budget()
+                || self.cannot_start(group, cause, is_over_budget);
+            self.budget.halted |= halts;
+            if is_over_budget && (!halts || self.config.probes_while_halted()) {
                 self.groups.get_or_new(group).startup.back_off(now);
             }
         }
@@ -205,6 +217,7 @@ impl<S: Scope> Reducer<'_, S> {
             && first.is_some_and(|(at, _)| at.age(self.now) >= FIRST_START_TIMEOUT)
             && (is_over_budget || has_exited && self.groups.matches(group, is_backing_off))
             && !self.has_other_active_group(group)
+            && !self.has_proven_template()
     }
 
     pub(crate) fn uncount_failure(&mut self, group: &Group) {
@@ -228,8 +241,12 @@ impl<S: Scope> Reducer<'_, S> {
     /// FAIL-1: lifts the halt of a fleet without a budget, once its failures have left the window.
     pub(crate) fn lift_expired_halt(&mut self) {
         if self.config.halt_can_expire() && self.budget.failures.is_empty() {
-            (self.budget.halted, self.budget.halt_reported) = (false, false);
+            self.lift_halt();
         }
+    }
+
+    fn lift_halt(&mut self) {
+        (self.budget.halted, self.budget.halt_reported) = (false, false);
     }
 
     /// FAIL-1: lifts the halt at the engine's request and forgets all failures.

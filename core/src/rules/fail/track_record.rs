@@ -1,5 +1,5 @@
 //! FAIL-1: records whether any executor of the fleet has worked, after which the default policy
-//! never halts it.
+//! never halts it, and with which templates, so that this also holds for the fleet's next run.
 
 use crate::{
     config::{Config, EngineMode},
@@ -14,12 +14,19 @@ use serde::{Deserialize, Serialize};
 /// may register and then exit at once.
 const MIN_RUN_TIME: Span = Span::seconds(10);
 
+/// Maximum number of templates that are recorded.
+const MAX_TEMPLATES: usize = 16;
+
 /// Whether an executor has worked.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct TrackRecord {
     has_worked: bool,
-    /// Until then, the healthy executors, each with the time at which it will have run long enough.
+    /// The hashes of the templates that have worked, including those of earlier runs, oldest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub templates: Vec<u64>,
+    /// The healthy executors that would add to this record, each with the time at which it will
+    /// have run long enough.
     candidates: OrdSet<(Time, ExecutorId)>,
 }
 
@@ -27,6 +34,25 @@ impl TrackRecord {
     /// Returns whether no executor has worked yet, in a fleet whose policy depends on that.
     pub fn awaits_work(&self, config: &Config) -> bool {
         !self.has_worked && config.failing.has_no_budget()
+    }
+
+    fn lacks_template(&self, config: &Config, template: u64) -> bool {
+        config.probes_while_halted() && !self.templates.contains(&template)
+    }
+
+    /// Records that an executor with this template has worked.
+    pub fn record_template(&mut self, config: &Config, template: u64) {
+        if self.lacks_template(config, template) {
+            if self.templates.len() == MAX_TEMPLATES {
+                self.templates.remove(0);
+            }
+            self.templates.push(template);
+        }
+    }
+
+    /// Returns when the next executor will have run long enough.
+    pub fn next_candidate_at(&self) -> Option<Time> {
+        self.candidates.get_min().map(|(at, _)| *at)
     }
 }
 
@@ -38,9 +64,26 @@ impl Snapshot {
             && !self.budget.failures.is_empty()
             && !self.leadership.checkpoint.never_worked
     }
+
+    /// LIVE-4: returns whether the Lease lacks a template that has worked.
+    pub(crate) fn has_unsaved_templates(&self) -> bool {
+        self.track_record.templates != self.leadership.checkpoint.worked
+    }
 }
 
 impl<S: Scope> Reducer<'_, S> {
+    /// Returns whether one of the groups' current templates has worked, as in an earlier run.
+    pub(super) fn has_proven_template(&self) -> bool {
+        self.groups.iter().any(|(group, state)| {
+            let mut templates = self.track_record.templates.iter();
+            templates.any(|it| {
+                state
+                    .template_index(self.config.group(group), *it)
+                    .is_some()
+            })
+        })
+    }
+
     /// Returns when a healthy, running executor has worked.
     fn works_at(&self, executor: &Executor) -> Option<Time> {
         let is_healthy = executor.was_healthy && executor.is_running();
@@ -53,11 +96,13 @@ impl<S: Scope> Reducer<'_, S> {
 
     /// Follows an executor that may have become healthy.
     pub(crate) fn track_health(&mut self, id: ExecutorId, executor: &Executor) {
-        if self.track_record.awaits_work(self.config)
-            && let Some(at) = self.works_at(executor)
-        {
+        let record = &self.track_record;
+        let is_needed = record.awaits_work(self.config)
+            || record.lacks_template(self.config, executor.template)
+            || self.budget.halted && self.config.probes_while_halted();
+        if is_needed && let Some(at) = self.works_at(executor) {
             match at <= self.now {
-                true => self.record_work(),
+                true => self.record_work_of(executor),
                 false => _ = self.track_record.candidates.insert((at, id)),
             }
         }
@@ -68,21 +113,29 @@ impl<S: Scope> Reducer<'_, S> {
     pub(super) fn track_end(&mut self, executor: &Executor, cause: &Cause) {
         let has_worked = !cause.is_failure() || self.config.engine == EngineMode::None;
         if executor.was_healthy && has_worked || self.is_hired(executor) {
-            self.record_work();
+            self.record_work_of(executor);
         }
+    }
+
+    fn record_work_of(&mut self, executor: &Executor) {
+        let config = self.config;
+        self.track_record.record_template(config, executor.template);
+        self.record_work();
     }
 
     pub(crate) fn record_work(&mut self) {
         if self.track_record.awaits_work(self.config) {
             self.track_record.has_worked = true;
-            self.track_record.candidates.clear();
+        }
+        if self.config.probes_while_halted() {
+            self.lift_halt();
         }
     }
 }
 
 impl Reducer<'_> {
-    /// Checks the candidates whose time has come. This needs no wake-up, because only a failure
-    /// depends on the result, and a failure is an input.
+    /// Checks the candidates whose time has come. This needs a wake-up only during a halt.
+    /// Otherwise only a failure depends on the result, and a failure is an input.
     pub(crate) fn advance_track_record(&mut self) {
         while let Some((at, id)) = self.track_record.candidates.get_min().copied()
             && at <= self.now

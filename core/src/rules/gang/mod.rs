@@ -109,7 +109,7 @@ impl Reducer<'_> {
         let budget_exhausted = self
             .spent_out_at(self.config)
             .is_some_and(|at| at <= self.now);
-        let can_create = !self.budget.halted && !budget_exhausted;
+        let can_create = !self.budget.forbids_creates(self.config) && !budget_exhausted;
         for group in keys_where(self.groups_in(GroupSet::Gang), |_, _| true) {
             if self.advance_gang(before, &group, fleet_active, can_create) {
                 for id in self.member_ids(&group) {

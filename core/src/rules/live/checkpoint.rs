@@ -61,6 +61,7 @@ impl Snapshot {
             groups.map(|(group, state)| (group.clone(), state.checkpoint(config, group, self.now)));
         memory.groups = groups.collect();
         memory.never_worked = self.track_record.awaits_work(config);
+        memory.worked.clone_from(&self.track_record.templates);
         memory.had_task = self.has_had_task();
         self.save_usage(memory);
         let groups = &mut memory.groups;
@@ -151,6 +152,9 @@ impl Reducer<'_> {
         self.budget.restore(config, now, memory);
         if self.leadership.incarnation > 1 && !memory.never_worked {
             self.record_work();
+        }
+        for template in &memory.worked {
+            self.track_record.record_template(config, *template);
         }
         if memory.had_task {
             self.task_reports = TaskReports::Inherited;

@@ -108,7 +108,7 @@ impl Controller {
                 // the fleet.
                 self.shutdown.stage = Stage::Running;
             } else if held
-                && shutdown == Shutdown::Leave
+                && (shutdown == Shutdown::Leave || self.snapshot.has_unsaved_templates())
                 && !std::mem::replace(&mut self.shutdown.checkpoint_attempted, true)
                 && let Some(request) = self.build_final_renewal()
             {

@@ -185,6 +185,7 @@ impl Harness {
         self.missed.clear();
         self.list_is_forced = false;
         self.lease_lost = false;
+        self.finished = false;
         self.started = self.now;
         self.controller = Controller::new(self.config.clone(), self.cluster.fleet.clone());
         memory
