@@ -448,4 +448,7 @@ pub enum Failure {
     /// 410 Gone: the requested revision or continue token has expired.
     #[error("the requested resource version has expired")]
     Expired,
+    /// Local state could not be written.
+    #[error("the state directory is not writable, or its disk is full")]
+    Storage,
 }

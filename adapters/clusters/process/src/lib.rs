@@ -250,7 +250,8 @@ impl Cluster for ProcessCluster {
         });
         if let Err(error) = written {
             tracing::warn!(target: "evenkeel::process", %error, "cannot save the lease");
-            return Err(LeaseError::Failed(Failure::Unreachable));
+            self.node.inherit_watchdog(self.fleet());
+            return Err(LeaseError::Failed(Failure::Storage));
         }
         let held = spec.is_some_and(|spec| spec.holder.is_some());
         self.node.set_lease_held(self.fleet(), held);
@@ -281,8 +282,7 @@ impl Ownership for ProcessCluster {
         lifetime: &Lifetime,
         takes_over: bool,
     ) -> Result<Binding, LifetimeError> {
-        let (state, mut watchdogs) = (self.node.state_dir.path(), lock(&self.node.watchdogs));
-        let result = watchdogs.set_lifetime(state, self.fleet(), lifetime, takes_over);
+        let result = self.node.set_lifetime(self.fleet(), lifetime, takes_over);
         result.map_err(|error| {
             tracing::warn!(target: "evenkeel::process", %error, "cannot update the watchdog");
             Failure::Unreachable.into()

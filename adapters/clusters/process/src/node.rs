@@ -15,7 +15,10 @@ use super::{
 };
 use evenkeel_api::pod::Terminated;
 use evenkeel_core::Name;
-use evenkeel_port::util::{host::is_own_procfs, lock};
+use evenkeel_port::{
+    Binding, Lifetime,
+    util::{host::is_own_procfs, lock},
+};
 use evenkeel_store::{NAMESPACE, SharedStore, leases};
 use rustix::process::{Pid, Signal, WaitOptions, waitpid};
 use std::{
@@ -142,6 +145,38 @@ impl Node {
             }
         }
         *holds_lock
+    }
+
+    /// Sets how long the fleet's executors outlive this driver (LIVE-3). A driver that `takes_over`
+    /// replaces the watchdogs of earlier ones.
+    ///
+    /// # Errors
+    /// Fails if the watchdog cannot be started, or the state or the process table cannot be read.
+    pub fn set_lifetime(
+        self: &Arc<Self>,
+        fleet: &str,
+        lifetime: &Lifetime,
+        takes_over: bool,
+    ) -> io::Result<Binding> {
+        // Without the lock, another watchdog may belong to a running driver.
+        let dismisses = takes_over && self.ensure_locked()?;
+        let (state, mut watchdogs) = (self.state_dir.path(), lock(&self.watchdogs));
+        let binding = watchdogs.set_lifetime(state, fleet, lifetime, takes_over)?;
+        if dismisses {
+            self.adopt_terminations(&watchdogs.dismiss_inherited(state, fleet))?;
+        }
+        Ok(binding)
+    }
+
+    /// Ties the executors of an earlier driver to this one, before it has acquired the lease.
+    /// Otherwise the earlier driver's watchdog would terminate them while the disk is full.
+    pub fn inherit_watchdog(self: &Arc<Self>, fleet: &str) {
+        let inherited = lock(&self.watchdogs).inherited(self.state_dir.path(), fleet);
+        if !inherited.is_empty()
+            && let Err(error) = self.set_lifetime(fleet, &Lifetime::Driver, true)
+        {
+            tracing::warn!(target: "evenkeel::process::node", %error, "cannot replace the watchdog");
+        }
     }
 
     fn load_state(self: &Arc<Self>) -> io::Result<()> {

@@ -47,6 +47,11 @@ pub(super) fn restore(store: &SharedStore, stored: &StoredPod) -> Option<Contain
     Some(container)
 }
 
+/// Deletes the pod with its own grace period, unless it is already gone.
+pub(super) fn delete(store: &SharedStore, name: &str) {
+    let _ = store.transact(|server| pods::delete(server, name, &DeleteOptions::default()));
+}
+
 /// Marks the pod as unschedulable because its process cannot be started now. Returns `false` if the
 /// pod has been deleted.
 pub(super) fn set_unschedulable(store: &SharedStore, name: &str, reason: &str) -> bool {

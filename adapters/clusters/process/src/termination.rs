@@ -11,7 +11,7 @@ use evenkeel_api::pod::Terminated;
 use evenkeel_core::Name;
 use evenkeel_port::util::lock;
 use rustix::process::Signal;
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 use tokio::{
     runtime::{Handle, RuntimeFlavor},
     task::block_in_place,
@@ -56,6 +56,32 @@ impl Node {
                 node.kill(&name);
             }
         });
+    }
+
+    /// Deletes the pods of these supervisors, which a watchdog is terminating (LIVE-3). Their
+    /// programs get no second SIGTERM, which many treat as a request to exit immediately.
+    ///
+    /// # Errors
+    /// Fails if the process table cannot be read.
+    pub fn adopt_terminations(self: &Arc<Self>, supervisors: &BTreeSet<u32>) -> io::Result<()> {
+        if supervisors.is_empty() {
+            return Ok(());
+        }
+        let (table, mut pods) = (ProcessTable::read()?, Vec::new());
+        for (name, entry) in lock(&self.processes).iter_mut() {
+            if supervisors.contains(&entry.tree.supervisor.pid) && entry.signaled.is_none() {
+                let members = entry.tree.members(&table);
+                let pids = Vec::from_iter(members.iter().map(|member| member.pid));
+                entry.signaled = Some(pids.clone());
+                pods.push((name.clone(), pids));
+            }
+        }
+        for (name, pids) in pods {
+            pods::delete(&self.store, &name);
+            self.state_dir.record_signaled(&name, &pids);
+            self.stop(&name);
+        }
+        Ok(())
     }
 
     /// Returns the pod's processes that were sent SIGTERM, or `None` if it has not been sent yet.

@@ -87,7 +87,17 @@ while [ $((left -= 1)) -ge 0 ]; do
     left=$timeout seen=$lease
   fi
 done
-supervisors | {
-  while read -r pid grace dir; do stop "$pid" "$grace" "$dir" & done
-  wait
-}
+# The next driver may kill this process at any point, so only this process starts a termination. Each one inherits a
+# working directory that shows its supervisor to that driver.
+all=$(supervisors) IFS='
+'
+set -f
+# shellcheck disable=SC2086
+set -- $all
+set +f
+unset IFS
+for line; do
+  pid=${line%% *} line=${line#* }
+  cd "/proc/$pid" || continue
+  stop "$pid" "${line%% *}" "${line#* }" &
+done
