@@ -148,6 +148,24 @@ impl Config {
     pub(crate) fn remembers_unlisted_removals(&self) -> bool {
         self.rules_version >= 5
     }
+
+    /// GROW-4: all writes were retried at once while the server was unreachable, and every renewal
+    /// of the lease ended the waits for that server.
+    pub(crate) fn probes_unreachable_server(&self) -> bool {
+        self.rules_version >= 5
+    }
+
+    /// GROW-2: a preferred create was sent again whenever its refusal was 2 seconds old, however long
+    /// the other group had waited or failed.
+    pub(crate) fn paces_quota_turns(&self) -> bool {
+        self.rules_version >= 5
+    }
+
+    /// FAIL-1: the halt of a fleet without a budget stopped its probes, and the templates that had
+    /// worked were not recorded.
+    pub(crate) fn recovers_from_halts(&self) -> bool {
+        self.rules_version >= 5
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

@@ -17,6 +17,7 @@ mod executor_limit;
 mod fact;
 mod fair_quota;
 pub mod ground_truth;
+mod halts_keep_probing;
 mod justified_deletes;
 mod labels_and_owner;
 mod loss_reporting;
@@ -30,9 +31,11 @@ mod orders_survive;
 mod paced_creates;
 mod pending_limit;
 mod private_pool_claims;
+mod probed_outage;
 pub mod properties;
 mod rollout_availability;
 mod serving_executors_stay;
+mod slowing_retries;
 mod status_explains_shortfall;
 mod termination;
 mod unique_ids;
@@ -338,12 +341,15 @@ pub fn all_invariants() -> Vec<Box<dyn Invariant>> {
         Box::<cost_budget::CostBudget>::default(),
         Box::<rollout_availability::RolloutAvailability>::default(),
         Box::<paced_creates::PacedCreates>::default(),
+        Box::<slowing_retries::SlowingRetries>::default(),
+        Box::<probed_outage::ProbedOutage>::default(),
         Box::<serving_executors_stay::ServingExecutorsStay>::default(),
         Box::<drain_deadlines::DrainDeadlines>::default(),
         Box::<orders_survive::OrdersSurvive>::default(),
         Box::<convergence::Convergence>::default(),
         Box::<fair_quota::FairQuota>::default(),
         Box::<no_halt_after_work::NoHaltAfterWork>::default(),
+        Box::<halts_keep_probing::HaltsKeepProbing>::default(),
         Box::<busy_executors_stay::BusyExecutorsStay>::default(),
         Box::<no_phantom_executors::NoPhantomExecutors>::default(),
         Box::<bounded_start_attempts::BoundedStartAttempts>::default(),

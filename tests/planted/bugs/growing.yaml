@@ -347,3 +347,26 @@ growth-takes-the-quota:
     - file: core/src/rules/grow/plan.rs
       text: if preferred.is_empty() {
       becomes: if preferred.is_empty() || PLANTED {
+
+outage-gets-all-writes:
+  rule: GROW-4
+  what: after each pause, all writes are retried against an unreachable server
+  found-by: [scenarios, S26]
+  edits:
+    - file: core/src/rules/grow/limiter.rs
+      text: match self.is_unreachable {
+      becomes: match self.is_unreachable && !PLANTED {
+
+quota-turns-never-slow-down:
+  rule: GROW-2
+  what: the turns of preferred groups go stale while another group waits for them, so their retries never slow down
+  found-by: [scenarios, S25]
+  edits:
+    - file: core/src/flight/rules.rs
+      text: |-
+        pub(crate) fn paces_quota_turns(&self) -> bool {
+      becomes: |-
+        pub(crate) fn paces_quota_turns(&self) -> bool {
+            if PLANTED {
+                return false;
+            }
