@@ -93,8 +93,8 @@
 //!   receive events immediately.
 
 pub use evenkeel_fake::{
-    Answer, Api, ClaimList, DeleteOptions, Disruption, Endings, Entry, Event, Exit, FakeCluster,
-    Fault, FaultProfile, Kind, ListOptions, ListRefused, Namespace, NodeState, Pages,
+    Admission, Answer, Api, ClaimList, DeleteOptions, Disruption, Endings, Entry, Event, Exit,
+    FakeCluster, Fault, FaultProfile, Kind, ListOptions, ListRefused, Namespace, NodeState, Pages,
     ParseValueError, Patch, Percent, PodChange, PodList, Quota, Rate, Rejection, Resize, Sidecar,
-    StartFault, Stopping, Verb, WatchId, Webhook, World, WorldConfig,
+    StartFault, Stopping, Subject, Verb, WatchId, Webhook, World, WorldConfig,
 };

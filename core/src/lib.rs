@@ -42,6 +42,8 @@ pub mod defaults;
 pub mod display;
 mod duration;
 pub mod ends;
+#[doc(hidden)]
+pub mod fleet;
 pub mod flight;
 pub mod input;
 pub mod observed;
@@ -52,8 +54,6 @@ pub mod plan;
 mod reasons;
 mod reconcile;
 mod rules;
-#[doc(hidden)]
-pub mod secrets;
 pub mod service;
 mod snapshot;
 mod types;

@@ -277,6 +277,9 @@ pub enum Problem {
         /// Why reading the owner or patching an object failed.
         why: Failure,
     },
+    /// The driver can neither extend the executors' timer nor detach them from it, so the cluster
+    /// will delete them (LIVE-3).
+    ExecutorsExpiring,
 }
 
 /// A memory size for which the cluster had no place (MORE).

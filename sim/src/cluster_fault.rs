@@ -12,8 +12,8 @@ use evenkeel::{
     },
     core::{Group, Name, Span},
     fake::{
-        self, Answer, Disruption, Exit, FaultProfile, Kind, Patch, Percent, Quota, Rejection,
-        Webhook, World,
+        self, Admission, Answer, Disruption, Exit, FaultProfile, Kind, Patch, Percent, Quota,
+        Rejection, Subject, Webhook, World,
     },
 };
 
@@ -68,6 +68,11 @@ pub enum ClusterFault {
     SlowStop(Span),
     KubeletRejects(u32),
     NeverReady,
+    Admission(Subject, Admission),
+    CredentialsExpire,
+    SlowCollector(Span),
+    /// The garbage collector and the controllers of Jobs are stopped.
+    ControllersStopped,
     Pod(Name, PodFault),
 }
 
@@ -94,6 +99,13 @@ impl ClusterFault {
             Event::SlowStart { percent, lasts } => (Self::SlowStart(percent), lasts),
             Event::SlowStop { stop, lasts } => (Self::SlowStop(stop), lasts),
             Event::NeverReady(lasts) => (Self::NeverReady, lasts),
+            Event::Admission {
+                subject,
+                admission,
+                lasts,
+            } => (Self::Admission(subject, admission), lasts),
+            Event::CredentialsExpire(lasts) => (Self::CredentialsExpire, lasts),
+            Event::SlowCollector { by, lasts } => (Self::SlowCollector(by), lasts),
             _ => return None,
         };
         Some((fault, Some(duration)))
@@ -212,6 +224,12 @@ impl Injector {
                 world.set_rejection(rejection, Some(pods));
             }
             ClusterFault::NeverReady => world.set_never_ready(on),
+            ClusterFault::Admission(subject, admission) => {
+                world.set_admission(subject, on.then_some(admission))
+            }
+            ClusterFault::CredentialsExpire => world.set_credentials_expired(on),
+            ClusterFault::SlowCollector(delay) => world.set_collector_delay(on.then_some(delay)),
+            ClusterFault::ControllersStopped => world.set_controllers_stopped(on),
             ClusterFault::Pod(ref name, fault) => return self.set_on_pod(world, name, fault, on),
         }
         Ok(())

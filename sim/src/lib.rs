@@ -13,7 +13,6 @@
 //! - [`cluster_fault`] starts and ends the faults of the fake cluster.
 //! - [`pages`] renders test case runs as HTML reports.
 //! - [`operator`] simulates a Fleet with the decisions of its operator.
-//! - [`expiry`] simulates the owner with which executors expire.
 //! - `backend`, with the feature of that name, simulates a fleet on a batch scheduler or a cloud.
 //!   Like `operator`, it has a [`Case`](search::Case) of its own, which `search` runs and shrinks.
 //! - [`check`] runs hand-written scenario files, which assert each action of the controller.
@@ -25,7 +24,6 @@ pub mod check;
 pub mod cluster_fault;
 pub mod coverage;
 pub mod engine;
-pub mod expiry;
 pub mod explore;
 pub mod generate;
 pub mod invariants;

@@ -75,6 +75,7 @@ fn setup() -> Setup {
         versions: BTreeMap::new(),
         lease: true,
         owner: false,
+        protections: Default::default(),
         world: WorldConfig::default().with_fault_profile(FaultProfile {
             nodes: NODES,
             ..FaultProfile::default()

@@ -7,7 +7,6 @@ mod command;
 mod config_coverage;
 mod corpus;
 mod duties;
-mod expiry;
 mod explore;
 mod fallbacks;
 mod faults;

@@ -52,6 +52,7 @@ fn setup(seed: u64, engine: EngineMode, targets: &[(&str, u64)]) -> Setup {
         versions: BTreeMap::new(),
         lease: true,
         owner: false,
+        protections: Default::default(),
         world,
     }
 }

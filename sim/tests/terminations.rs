@@ -45,6 +45,7 @@ fn first_loss(
         config,
         lease: false,
         owner: false,
+        protections: Default::default(),
         cluster: Cluster {
             start: startup_time,
             ..Cluster::default()

@@ -1,6 +1,7 @@
 //! Classifies the API server's error responses into action outcomes (FAIL-3, SEE-5). This is the
 //! only place that does so.
 
+pub use evenkeel_core::fleet::asks_for_restricted;
 use evenkeel_core::{
     input::Failure,
     observed::{Denial, Outcome, Refusal},
@@ -195,27 +196,6 @@ fn classify_forbidden(write: Write, response: &Refused) -> Refusal {
         return Refusal::Invalid(response.message.as_str().into());
     }
     Refusal::Forbidden(response.message.as_str().into())
-}
-
-/// Returns `true` if a refusal or warning is about the pod's security context, so that a pod
-/// meeting the `restricted` Pod Security Standard might be accepted. The message may come from Pod
-/// Security admission, or from a webhook or policy (Kyverno, Gatekeeper) with similar rules.
-#[must_use]
-pub fn asks_for_restricted(message: &str) -> bool {
-    const KEYWORDS: [&str; 6] = [
-        "securitycontext",
-        "runasnonroot",
-        "running as root",
-        "privilege escalation",
-        "capabilities",
-        "seccomp",
-    ];
-    if let Some((_, level)) = message.split_once("PodSecurity \"") {
-        return level.starts_with("restricted");
-    }
-    let text = message.to_lowercase();
-    let by_policy = text.contains("denied the request") || text.contains("denied request");
-    by_policy && KEYWORDS.iter().any(|keyword| text.contains(keyword))
 }
 
 /// Classifies the error response to a read or a lease request.

@@ -1,7 +1,14 @@
 //! Decodes the API's JSON into list results and watch events. An object that fails to decode does
 //! not affect the others.
 
-use super::{answer, claim::Claim, pod::Pod, status::Status, view::pod_view, waits::Known};
+use super::{
+    answer,
+    claim::Claim,
+    pod::{OwnerReference, Pod},
+    status::Status,
+    view::pod_view,
+    waits::Known,
+};
 use evenkeel_core::{
     Name, Revision, Uid,
     input::{ClaimView, Failure},
@@ -49,11 +56,22 @@ pub fn pod(
     server_now: Timestamp,
     known: &mut Known,
 ) -> Result<PodView, Name> {
-    let pod = serde_json::from_slice(json);
+    listed_pod(json, fleet, server_now, known).map(|(view, _)| view)
+}
+
+/// Like [`pod`], but also returns the pod's owners.
+pub fn listed_pod(
+    json: &[u8],
+    fleet: &str,
+    server_now: Timestamp,
+    known: &mut Known,
+) -> Result<(PodView, Vec<OwnerReference>), Name> {
+    let pod = serde_json::from_slice::<Pod>(json);
     pod.map_err(|error| error.to_string())
         .and_then(|pod| {
             known.see(&pod);
-            pod_view(&pod, fleet, server_now).map_err(|error| error.to_string())
+            let view = pod_view(&pod, fleet, server_now).map_err(|error| error.to_string())?;
+            Ok((view, pod.metadata.owner_references))
         })
         .map_err(|error| {
             let name = name_in(json);

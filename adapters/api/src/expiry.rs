@@ -1,356 +1,307 @@
-//! The decisions that maintain an owner which expires (LIVE-3).
-//!
-//! Kubernetes has no time to live for pods, so a Job that never starts a pod serves as a *timer*.
-//! The timer owns an empty Lease, the *anchor*, which owns the executors. The driver keeps extending
-//! the Job's deadline. When it stops, the Job fails and is deleted after its time to live, and the
-//! garbage collector deletes the rest. A failed Job cannot be revived, but one write moves the
-//! anchor to a new one.
-//!
-//! These functions read no clock. Each starts from what [`Objects`] returns, so it can be canceled at
-//! any request and repeated. Every write of an existing object is conditional on its revision, which
-//! also stops the delayed requests of an earlier driver.
+//! The requests for the Job and the Lease that make up an owner which expires (LIVE-3), and their
+//! responses. The core decides which to send.
 
-use crate::pod::OwnerReference;
-use evenkeel_core::input::Failure;
-use std::time::Duration;
-
-/// How often a driver calls [`renew`].
-pub const RENEW_INTERVAL: Duration = Duration::from_secs(15);
-/// How far ahead a renewal sets the timer's deadline.
-pub const DEADLINE: Duration = Duration::from_secs(120);
-/// The time between a timer's failure and its deletion. After an outage of the API server, the Job
-/// controller fails the timer at once, and the driver has this long to replace it.
-pub const TIME_TO_LIVE: Duration = Duration::from_secs(480);
-/// The deadline is extended once it is this close.
-const EXTEND_WITHIN: Duration = Duration::from_secs(90);
-/// A timer is abandoned after this many consecutive renewals have failed or were canceled.
-const MAX_FAILURES: u8 = 3;
-/// A timer whose deletion is this close is abandoned at once, because it might not outlast
-/// [`MAX_FAILURES`] renewals.
-const ABANDON_WITHIN: Duration = Duration::from_secs(180);
-
-/// Why the executors' lifetime could not be set.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum LifetimeError {
-    /// The cluster does not allow it, for the given reason.
-    #[error("{0}")]
-    Refused(String),
-    /// A request failed, and may or may not have taken effect.
-    #[error(transparent)]
-    Failed(#[from] Failure),
-}
-
-/// The Lease that owns the executors.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Anchor {
-    /// The reference that the executors have.
-    pub reference: OwnerReference,
-    /// The `resourceVersion`.
-    pub revision: String,
-    /// The anchor's own owner.
-    pub owner: Option<OwnerReference>,
-    /// Whether that owner is a timer. A user may also choose a Job as the owner.
-    pub has_timer: bool,
-}
-
-impl Anchor {
-    fn timer(&self) -> Option<&OwnerReference> {
-        self.owner.as_ref().filter(|_| self.has_timer)
-    }
-}
-
-/// The Job that owns the anchor.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Timer {
-    /// The reference that the anchor has.
-    pub reference: OwnerReference,
-    /// The `resourceVersion`.
-    pub revision: String,
-    /// The driver's pod, if its deletion deletes the timer.
-    pub pod: Option<OwnerReference>,
-    /// The Job's progress.
-    pub state: TimerState,
-}
-
-/// The progress of a [`Timer`], by the server's clock.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TimerState {
-    /// The Job fails when its age reaches its deadline.
-    Running {
-        /// The time since `status.startTime`, or zero before that is set.
-        age: Duration,
-        /// `spec.activeDeadlineSeconds`.
-        deadline: Duration,
+use crate::{
+    answer::{self, Refused},
+    pod::OwnerReference,
+};
+use evenkeel_core::{
+    Span,
+    fleet::{
+        Anchor, DEADLINE, ExpiryRequest, LifetimeError, Parent, Response, TIME_TO_LIVE, Timer,
+        TimerState,
     },
-    /// The Job never expires. Queueing systems suspend Jobs.
-    Suspended,
-    /// The Job has finished.
-    Finished {
-        /// The time until it is deleted.
-        left: Duration,
-    },
+    input::Failure,
+};
+use jiff::Timestamp;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// The anchor's annotation that says whether its owner is a timer.
+const HAS_TIMER: &str = "evenkeel.dev/has-timer";
+/// The anchor's annotation with the revision that its last write replaced. The API server would
+/// keep the revision if a write changed nothing.
+const REPLACES: &str = "evenkeel.dev/replaces";
+const DESCRIPTION: &str = "kubernetes.io/description";
+
+/// An HTTP request for an object in the fleet's namespace.
+#[derive(Clone, Debug)]
+pub struct HttpRequest {
+    /// The verb, as RBAC names it.
+    pub verb: &'static str,
+    /// The HTTP method.
+    pub method: &'static str,
+    /// The API group with its version, and the resource.
+    resource: (&'static str, &'static str),
+    name: Option<String>,
+    /// The content type and the body.
+    pub content: Option<(&'static str, String)>,
 }
 
-/// The owner to give the anchor.
-#[derive(Clone, Copy, Debug)]
-pub enum Parent<'a> {
-    /// A timer.
-    Timer(&'a OwnerReference),
-    /// Any other object, or none.
-    Fixed(Option<&'a OwnerReference>),
-}
-
-impl<'a> Parent<'a> {
-    /// Returns the owner.
-    #[must_use]
-    pub fn reference(self) -> Option<&'a OwnerReference> {
-        match self {
-            Self::Timer(timer) => Some(timer),
-            Self::Fixed(owner) => owner,
-        }
+impl HttpRequest {
+    /// Returns the path and the query. `encode` percent-encodes a segment.
+    pub fn path(&self, namespace: &str, encode: impl Fn(&str) -> String) -> String {
+        let (group, resource) = self.resource;
+        let name = self.name.as_ref().map(|name| format!("/{}", encode(name)));
+        let query = match self.verb {
+            "get" | "delete" => "",
+            _ => "?fieldManager=evenkeel",
+        };
+        let (namespace, name) = (encode(namespace), name.unwrap_or_default());
+        format!("/apis/{group}/namespaces/{namespace}/{resource}{name}{query}")
     }
 }
 
-type Result<T> = std::result::Result<T, LifetimeError>;
-
-/// The requests for a fleet's anchor and timers.
-#[allow(async_fn_in_trait, reason = "every caller knows the implementation")]
-pub trait Objects {
-    /// Reads the anchor.
-    async fn anchor(&self) -> Result<Option<Anchor>>;
-    /// Creates the anchor, or replaces `current` if that is unchanged. The revision always changes.
-    async fn write_anchor(&self, current: Option<&Anchor>, parent: Parent<'_>) -> Result<Anchor>;
-    /// Deletes the anchor if it is unchanged, and thereby its dependents.
-    async fn delete_anchor(&self, anchor: &Anchor) -> Result<()>;
-    /// Reads a timer. Returns `None` if it is gone or being deleted.
-    async fn timer(&self, timer: &OwnerReference) -> Result<Option<Timer>>;
-    /// Creates a timer with a new name, which `pod` owns.
-    async fn create_timer(&self, pod: Option<&OwnerReference>) -> Result<Timer>;
-    /// Sets the timer's deadline, if the timer is unchanged.
-    async fn extend_timer(&self, timer: &Timer, deadline: Duration) -> Result<()>;
-    /// Deletes a timer, and thereby its dependents.
-    async fn delete_timer(&self, timer: &OwnerReference) -> Result<()>;
+/// Returns the name of the fleet's anchor. No fleet's name has a dot, so this is not the name of
+/// another fleet's Lease.
+#[must_use]
+pub fn anchor_name(fleet: &str) -> String {
+    format!("evenkeel-{fleet}.owner")
 }
 
-/// The result of [`renew`].
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Renewed {
-    /// The owner of the executors.
-    pub anchor: OwnerReference,
-    /// Why the anchor has no working timer, if it has none.
-    pub problem: Option<LifetimeError>,
-}
-
-/// What a driver remembers between the calls of [`renew`].
-#[derive(Debug, Default)]
-pub struct RenewalState {
-    /// The number of consecutive calls that have read the anchor, and then failed or were canceled.
-    failures: u8,
-    /// A timer that no longer owns the anchor. Deleting it may make room in a quota.
-    abandoned: Option<OwnerReference>,
-}
-
-/// Gives the anchor a timer that runs for a while longer, creating both if necessary. `pod` is the
-/// driver's pod. `takes_over` is set for the first call after the driver has acquired the lease.
-///
-/// If that keeps failing, the anchor is detached from its timer, because a live driver's executors
-/// must not expire. The call that does so sends no request for a Job, since any of them may hang.
-///
-/// # Errors
-/// Fails with `Refused` only if the anchor cannot be written, or had no timer and cannot get one.
-pub async fn renew(
-    objects: &impl Objects,
-    state: &mut RenewalState,
-    pod: Option<&OwnerReference>,
-    takes_over: bool,
-) -> Result<Renewed> {
-    let anchor = objects.anchor().await?;
-    if state.failures >= MAX_FAILURES {
-        // The next call tries a timer again, even if this write fails.
-        state.failures = MAX_FAILURES - 1;
-        let anchor = detach(objects, state, anchor.as_ref(), pod).await?;
-        return Ok(renewed(&anchor, Some(Failure::TimedOut.into())));
-    }
-    // The failure is counted in advance, because a call that is canceled never returns.
-    state.failures += 1;
-    let result = keep_timer(objects, state, anchor.as_ref(), pod, takes_over).await;
-    if !matches!(result, Err(LifetimeError::Failed(_))) {
-        state.failures = 0;
-    }
-    result
-}
-
-/// Extends or replaces the anchor's timer.
-async fn keep_timer(
-    objects: &impl Objects,
-    state: &mut RenewalState,
-    anchor: Option<&Anchor>,
-    pod: Option<&OwnerReference>,
-    takes_over: bool,
-) -> Result<Renewed> {
-    let Some((anchor, old)) = anchor.and_then(|it| Some((it, it.timer()?))) else {
-        return attach_new_timer(objects, state, anchor, pod).await;
-    };
-    let time_left = match extend(objects, old, pod).await? {
-        Extension::Done => {
-            // The new revision invalidates the requests of the previous driver.
-            if takes_over {
-                objects
-                    .write_anchor(Some(anchor), Parent::Timer(old))
-                    .await?;
-            }
-            return Ok(renewed(anchor, None));
-        }
-        Extension::Impossible { time_left } => time_left,
-    };
-    if time_left > ABANDON_WITHIN {
-        match attach_new_timer(objects, state, Some(anchor), pod).await {
-            Ok(renewed) => {
-                discard(objects, old).await;
-                return Ok(renewed);
-            }
-            // The old timer may fill a quota.
-            Err(LifetimeError::Refused(_)) => {}
-            Err(error) => return Err(error),
-        }
-    }
-    let anchor = detach(objects, state, Some(anchor), pod).await?;
-    let attached = attach_new_timer(objects, state, Some(&anchor), pod).await;
-    Ok(attached.unwrap_or_else(|problem| renewed(&anchor, Some(problem))))
-}
-
-/// Writes the anchor without a timer.
-async fn detach(
-    objects: &impl Objects,
-    state: &mut RenewalState,
-    anchor: Option<&Anchor>,
-    pod: Option<&OwnerReference>,
-) -> Result<Anchor> {
-    let detached = objects.write_anchor(anchor, Parent::Fixed(pod)).await?;
-    state.abandoned = anchor.and_then(Anchor::timer).cloned();
-    Ok(detached)
-}
-
-/// Gives the anchor, if there is one, an owner that does not expire, or no owner. Returns whether
-/// there is an anchor.
-///
-/// # Errors
-/// The anchor may still have its timer.
-pub async fn hand_over(objects: &impl Objects, owner: Option<&OwnerReference>) -> Result<bool> {
-    let Some(anchor) = objects.anchor().await? else {
-        return Ok(false);
-    };
-    objects
-        .write_anchor(Some(&anchor), Parent::Fixed(owner))
-        .await?;
-    if let Some(timer) = anchor.timer() {
-        discard(objects, timer).await;
-    }
-    Ok(true)
-}
-
-/// Deletes the anchor with everything that it still owns, and its timer.
-///
-/// # Errors
-/// The anchor may still exist.
-pub async fn remove(objects: &impl Objects) -> Result<()> {
-    if let Some(anchor) = objects.anchor().await? {
-        objects.delete_anchor(&anchor).await?;
-        if let Some(timer) = anchor.timer() {
-            discard(objects, timer).await;
-        }
-    }
-    Ok(())
-}
-
-/// Fails if a new timer would never expire.
-///
-/// # Errors
-/// The timer is suspended.
-pub fn check_new_timer(timer: &Timer) -> Result<()> {
-    match timer.state {
-        TimerState::Suspended => Err(LifetimeError::Refused(
-            "new Jobs are suspended, as by a queueing system, so they would never expire".into(),
-        )),
-        _ => Ok(()),
-    }
-}
-
-enum Extension {
-    Done,
-    /// The timer has to be replaced. It is not deleted within `time_left`.
-    Impossible {
-        time_left: Duration,
-    },
-}
-
-async fn extend(
-    objects: &impl Objects,
-    timer: &OwnerReference,
-    pod: Option<&OwnerReference>,
-) -> Result<Extension> {
-    let impossible = |time_left| Ok(Extension::Impossible { time_left });
-    let timer = match objects.timer(timer).await {
-        Ok(Some(timer)) => timer,
-        Ok(None) | Err(LifetimeError::Refused(_)) => return impossible(Duration::ZERO),
-        Err(error) => return Err(error),
-    };
-    match timer.state {
-        TimerState::Finished { left } => impossible(left),
-        TimerState::Suspended => impossible(TIME_TO_LIVE),
-        // The timer would be deleted with the pod of an earlier driver.
-        TimerState::Running { .. } if timer.pod.as_ref() != pod => impossible(TIME_TO_LIVE),
-        TimerState::Running { age, deadline } if deadline > age + EXTEND_WITHIN => {
-            Ok(Extension::Done)
-        }
-        TimerState::Running { age, .. } => {
-            match objects.extend_timer(&timer, age + DEADLINE).await {
-                Err(LifetimeError::Refused(_)) => impossible(TIME_TO_LIVE),
-                extended => extended.map(|()| Extension::Done),
+/// Builds a request. A new object gets `labels`.
+#[must_use]
+pub fn build(
+    request: &ExpiryRequest,
+    fleet: &str,
+    labels: &BTreeMap<String, String>,
+) -> HttpRequest {
+    const LEASES: (&str, &str) = ("coordination.k8s.io/v1", "leases");
+    const JOBS: (&str, &str) = ("batch/v1", "jobs");
+    let anchor = Some(anchor_name(fleet));
+    let name_of = |timer: &OwnerReference| Some(timer.name.clone());
+    let (verb, resource, name, body) = match request {
+        ExpiryRequest::ReadAnchor => ("get", LEASES, anchor, None),
+        ExpiryRequest::WriteAnchor(current, parent) => {
+            let lease = Some(anchor_manifest(fleet, labels, current.as_ref(), parent));
+            match current {
+                None => ("create", LEASES, None, lease),
+                Some(_) => ("update", LEASES, anchor, lease),
             }
         }
-    }
-}
-
-async fn attach_new_timer(
-    objects: &impl Objects,
-    state: &mut RenewalState,
-    anchor: Option<&Anchor>,
-    pod: Option<&OwnerReference>,
-) -> Result<Renewed> {
-    if let Some(abandoned) = state.abandoned.take() {
-        discard(objects, &abandoned).await;
-    }
-    // An attempt that fails to write the anchor leaves its timer behind, so a retry first checks
-    // that it can write it.
-    let mut anchor = anchor.cloned();
-    if state.failures > 1 {
-        let timer = anchor.as_ref().and_then(Anchor::timer);
-        let parent = timer.map_or(Parent::Fixed(pod), Parent::Timer);
-        anchor = Some(objects.write_anchor(anchor.as_ref(), parent).await?);
-    }
-    let timer = objects.create_timer(pod).await?;
-    let attached = match check_new_timer(&timer) {
-        Ok(()) => {
-            objects
-                .write_anchor(anchor.as_ref(), Parent::Timer(&timer.reference))
-                .await
+        ExpiryRequest::DeleteAnchor(current) => {
+            let same = json!({"uid": current.reference.uid, "resourceVersion": current.revision});
+            ("delete", LEASES, anchor, Some(delete_options(&same)))
         }
-        Err(error) => Err(error),
+        ExpiryRequest::CreateTimer(pod) => {
+            let job = timer_manifest(fleet, labels, pod.as_ref());
+            ("create", JOBS, None, Some(job))
+        }
+        ExpiryRequest::ReadTimer(timer) => ("get", JOBS, name_of(timer), None),
+        ExpiryRequest::ExtendTimer(timer, deadline) => {
+            let time_to_live = timer.time_to_live.max(Some(TIME_TO_LIVE)).map(seconds);
+            let patch = json!({
+                "metadata": {"resourceVersion": timer.revision},
+                "spec": {"activeDeadlineSeconds": seconds(*deadline), "ttlSecondsAfterFinished": time_to_live},
+            });
+            ("patch", JOBS, name_of(&timer.reference), Some(patch))
+        }
+        ExpiryRequest::DeleteTimer(timer) => {
+            let options = delete_options(&json!({"uid": timer.uid}));
+            ("delete", JOBS, name_of(timer), Some(options))
+        }
     };
-    // After any other error, the timer may own the anchor. If it doesn't, it expires.
-    if let Err(LifetimeError::Refused(_)) = attached {
-        discard(objects, &timer.reference).await;
+    let (method, content_type) = match verb {
+        "get" => ("GET", ""),
+        "patch" => ("PATCH", "application/merge-patch+json"),
+        "create" => ("POST", "application/json"),
+        "update" => ("PUT", "application/json"),
+        _ => ("DELETE", "application/json"),
+    };
+    HttpRequest {
+        verb,
+        method,
+        resource,
+        name,
+        content: body.map(|body| (content_type, body.to_string())),
     }
-    Ok(renewed(&attached?, None))
 }
 
-/// Deletes a timer that owns nothing. A failure is ignored, because the timer also deletes itself.
-async fn discard(objects: &impl Objects, timer: &OwnerReference) {
-    let _ = objects.delete_timer(timer).await;
+fn seconds(span: Span) -> u64 {
+    span.0 / 1000
 }
 
-fn renewed(anchor: &Anchor, problem: Option<LifetimeError>) -> Renewed {
-    let anchor = anchor.reference.clone();
-    Renewed { anchor, problem }
+/// Without the propagation policy, a Job orphans its dependents.
+fn delete_options(preconditions: &Value) -> Value {
+    json!({
+        "apiVersion": "v1", "kind": "DeleteOptions",
+        "preconditions": preconditions, "propagationPolicy": "Background",
+    })
+}
+
+fn anchor_manifest(
+    fleet: &str,
+    labels: &BTreeMap<String, String>,
+    current: Option<&Anchor>,
+    parent: &Parent,
+) -> Value {
+    let (has_timer, owner) = match parent {
+        Parent::Timer(timer) => (true, Some(timer)),
+        Parent::Fixed(owner) => (false, owner.as_ref()),
+    };
+    let description = format!("Deleting this Lease deletes all executors of the fleet {fleet}.");
+    let mut metadata = json!({
+        "name": anchor_name(fleet),
+        "labels": labels,
+        "annotations": {HAS_TIMER: has_timer.to_string(), DESCRIPTION: description},
+        "ownerReferences": Vec::from_iter(owner),
+    });
+    if let Some(current) = current {
+        metadata["uid"] = json!(current.reference.uid);
+        metadata["resourceVersion"] = json!(current.revision);
+        metadata["annotations"][REPLACES] = json!(current.revision);
+    }
+    json!({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata})
+}
+
+fn timer_manifest(
+    fleet: &str,
+    labels: &BTreeMap<String, String>,
+    pod: Option<&OwnerReference>,
+) -> Value {
+    // Admission policies check the template even though it is never used.
+    let resources = json!({"cpu": "1m", "memory": "16Mi"});
+    let container = json!({
+        "name": "unused", "image": "evenkeel-never-started:0",
+        "resources": {"requests": resources, "limits": resources},
+        "securityContext": {
+            "allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]},
+            "readOnlyRootFilesystem": true, "runAsNonRoot": true,
+            "seccompProfile": {"type": "RuntimeDefault"},
+        },
+    });
+    let description = format!(
+        "Deleting this Job deletes all executors of the fleet {fleet}, even busy ones. It is not \
+         stuck: it starts no pod, and expires 10 minutes after the fleet's driver is gone."
+    );
+    json!({
+        "apiVersion": "batch/v1", "kind": "Job",
+        "metadata": {
+            "generateName": format!("evenkeel-{fleet}-owns-executors-"),
+            "labels": labels,
+            "annotations": {DESCRIPTION: description},
+            "ownerReferences": Vec::from_iter(pod),
+        },
+        "spec": {
+            "parallelism": 0,
+            "activeDeadlineSeconds": seconds(DEADLINE),
+            "ttlSecondsAfterFinished": seconds(TIME_TO_LIVE),
+            "template": {"spec": {"restartPolicy": "Never", "containers": [container]}},
+        },
+    })
+}
+
+/// Interprets a successful response, which the server sent at `now` by its own clock.
+#[must_use]
+pub fn on_success(request: &ExpiryRequest, body: &[u8], now: Timestamp) -> Response {
+    let object: Value = serde_json::from_slice(body).unwrap_or_default();
+    // An object that is being deleted cannot be saved, and an anchor blocks a new one until it is gone.
+    let exists = object["metadata"]["deletionTimestamp"].is_null();
+    let response = match request {
+        ExpiryRequest::DeleteAnchor(_) | ExpiryRequest::DeleteTimer(_) => Some(Response::Done),
+        ExpiryRequest::ReadAnchor if !exists => Some(Response::Anchor(None)),
+        ExpiryRequest::ReadTimer(timer) if !exists || object["metadata"]["uid"] != *timer.uid => {
+            Some(Response::Timer(None))
+        }
+        ExpiryRequest::ReadAnchor | ExpiryRequest::WriteAnchor(..) => {
+            parse_anchor(&object).map(|it| Response::Anchor(Some(it)))
+        }
+        _ => parse_timer(&object, now).map(|it| Response::Timer(Some(it))),
+    };
+    response.unwrap_or(Response::Failed(Failure::Undecodable.into()))
+}
+
+/// Interprets an error response. It distinguishes a refusal by RBAC, a quota or a policy from an error
+/// that a retry can overcome.
+#[must_use]
+pub fn on_error(request: &ExpiryRequest, refused: &Refused) -> Response {
+    match (request, answer::failure(refused)) {
+        (ExpiryRequest::ReadAnchor, _) if refused.is_absent() => Response::Anchor(None),
+        (ExpiryRequest::ReadTimer(_), _) if refused.is_absent() => Response::Timer(None),
+        (ExpiryRequest::DeleteAnchor(_) | ExpiryRequest::DeleteTimer(_), _)
+            if refused.is_absent() =>
+        {
+            Response::Done
+        }
+        (_, Failure::Forbidden | Failure::Server(400 | 422)) => {
+            Response::Failed(LifetimeError::Refused(refused.message.clone()))
+        }
+        (_, failure) => Response::Failed(failure.into()),
+    }
+}
+
+/// Explains why executors would outlive a crashed driver, and what to do about it.
+#[must_use]
+pub fn explain_refusal(reason: &str) -> String {
+    format!(
+        "cannot keep the Job that deletes the executors if this driver is killed: {reason}. Allow \
+         the driver to get, create, patch and delete jobs.batch, and to get, create, update and \
+         delete leases; or name an owner with `config.owner` (FleetBuilder::owner); or let the \
+         executors outlive the driver with `owner: none` (FleetBuilder::without_owner)"
+    )
+}
+
+/// Returns the first owner of an object.
+#[must_use]
+pub fn owner_of(object: &Value) -> Option<OwnerReference> {
+    OwnerReference::deserialize(&object["metadata"]["ownerReferences"][0]).ok()
+}
+
+/// Returns a reference to an object, and its revision. The result of a dry run has no revision.
+fn identify(object: &Value) -> Option<(OwnerReference, String)> {
+    let (metadata, text) = (&object["metadata"], |it: &Value| {
+        it.as_str().map(str::to_owned)
+    });
+    let reference = OwnerReference {
+        api_version: text(&object["apiVersion"])?,
+        kind: text(&object["kind"])?,
+        name: text(&metadata["name"])?,
+        uid: text(&metadata["uid"])?,
+    };
+    Some((
+        reference,
+        text(&metadata["resourceVersion"]).unwrap_or_default(),
+    ))
+}
+
+fn parse_anchor(lease: &Value) -> Option<Anchor> {
+    let (reference, revision) = identify(lease)?;
+    let parent = match owner_of(lease) {
+        Some(timer) if lease["metadata"]["annotations"][HAS_TIMER] == "true" => {
+            Parent::Timer(timer)
+        }
+        owner => Parent::Fixed(owner),
+    };
+    Some(Anchor {
+        reference,
+        revision,
+        parent,
+    })
+}
+
+fn parse_timer(job: &Value, now: Timestamp) -> Option<Timer> {
+    let (spec, status) = (&job["spec"], &job["status"]);
+    let mut conditions = status["conditions"].as_array().into_iter().flatten();
+    let is_end = |condition: &Value| {
+        let kind = condition["type"].as_str();
+        matches!(kind, Some("FailureTarget" | "Failed" | "Complete"))
+            && condition["status"] == "True"
+    };
+    let state = match conditions.any(is_end) {
+        true => TimerState::Finished,
+        false if spec["suspend"] == true => TimerState::Suspended,
+        false => TimerState::Running,
+    };
+    let started_at = Timestamp::deserialize(&status["startTime"]).ok();
+    let age = started_at.and_then(|at| now.duration_since(at).as_millis().try_into().ok());
+    let (reference, revision) = identify(job)?;
+    Some(Timer {
+        reference,
+        revision,
+        state,
+        age: Span(age.unwrap_or(0)),
+        deadline: spec["activeDeadlineSeconds"].as_u64().map(Span::seconds),
+        time_to_live: spec["ttlSecondsAfterFinished"].as_u64().map(Span::seconds),
+    })
 }

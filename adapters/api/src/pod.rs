@@ -1,6 +1,7 @@
 //! The fields of a pod that a fleet uses. All others are skipped during decoding.
 #![allow(missing_docs, reason = "the fields mirror the Kubernetes API")]
 
+pub use evenkeel_core::fleet::OwnerReference;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize, de::Error as _};
 use serde_json::Value;
@@ -48,34 +49,6 @@ impl Metadata {
         self.creation_timestamp.map_or(0, |created| {
             u64::try_from(server_now.as_millisecond() - created.as_millisecond()).unwrap_or(0)
         })
-    }
-}
-
-/// A reference to the owner with which an object is garbage-collected.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct OwnerReference {
-    pub api_version: String,
-    pub kind: String,
-    pub name: String,
-    pub uid: String,
-}
-
-impl OwnerReference {
-    /// Returns `true` if objects may name this owner as their controller, which is safe only for
-    /// kinds that manage no pods directly.
-    ///
-    /// Tools that drain a node check for a controller to decide whether a pod will be recreated.
-    /// But a Job or a StatefulSet inspects the pods that it controls, and releases, counts or
-    /// deletes those that it did not create.
-    pub fn may_be_controller(&self) -> bool {
-        matches!(
-            (&*self.api_version, &*self.kind),
-            ("v1", "Pod" | "ConfigMap" | "Service")
-                | ("apps/v1", "Deployment")
-                | ("coordination.k8s.io/v1", "Lease")
-                | ("evenkeel.dev/v1alpha1", "Fleet")
-        )
     }
 }
 

@@ -85,8 +85,11 @@ fn worker_pod(pod: &Pod) -> WorkerPod {
     let mut waiting = statuses().filter_map(|it| it.state.waiting.as_ref()?.message.as_deref());
     let is_own_secret = |message: &str| {
         let name = message.strip_prefix("secret \"");
-        let suffix = name.and_then(|name| name.strip_prefix(&*pod.metadata.name));
-        suffix.is_some_and(|it| it.starts_with('-') && it.ends_with("not found"))
+        let fleet = pod.metadata.labels.get(labels::FLEET);
+        let suffix = name
+            .zip(fleet)
+            .and_then(|(name, fleet)| name.strip_prefix(fleet));
+        suffix.is_some_and(|it| it.starts_with("-exec-") && it.ends_with("not found"))
     };
     let main = annotations.get(labels::MAIN_CONTAINER_OVERRIDE);
     let mut worker = WorkerPod::default();

@@ -132,7 +132,6 @@ impl Driver {
             run_for: options.run_for.or(file.run_for),
             until_converged: options.until_converged,
             shutdown: file.shutdown,
-            shutdown_timeout: options.shutdown_timeout,
             act_as_engine: registers && listener.is_none(),
             is_service: false,
             log: options.log,
@@ -171,6 +170,7 @@ impl Driver {
                 .record_in_memory(record_bytes)
         });
         let fleet = fleet.map_err(|error| error.to_string())?;
+        Internals(fleet.handle()).limit_shutdown(options.shutdown_timeout);
         let mut metrics_cleanup = JoinSet::new();
         if listener.is_some() || metrics_server.is_some() {
             let (name, status) = (file.fleet.clone(), fleet.handle().status());

@@ -5,7 +5,7 @@ use super::{
     Edit, Log,
     tally::Tally,
     totals::Totals,
-    updates::{FleetControl, SyncState, Update},
+    updates::{FleetControl, Update},
     view::{RunInfo, RunView},
 };
 use evenkeel_core::{ExecutorId, Span, Status, input::Shutdown, output::Notice};
@@ -19,14 +19,8 @@ use tracing::Level;
 
 /// Interval between ticks of the view.
 const TICK: Duration = Duration::from_millis(100);
-/// After a shutdown has taken this long, a waiting message is shown. If the cluster is failing and
-/// this run never held the lease, the shutdown is abandoned.
+/// After a shutdown has taken this long, a waiting message is shown.
 const SLOW_SHUTDOWN: Duration = Duration::from_secs(2);
-/// How long to try to shut down if this run held the lease but has never managed to list the
-/// executors. Allows for several attempts.
-const UNLISTED_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(15);
-/// How long a shutdown may take by default, from when it no longer waits for a task.
-const SHUTDOWN_TIMEOUT: Span = Span::seconds(600);
 /// A stop request that follows another within this time is a copy of it. Programs such as `timeout`
 /// signal both their child and its process group.
 const DUPLICATE_STOP: Duration = Duration::from_millis(200);
@@ -65,8 +59,6 @@ pub struct RunOptions {
     pub until_converged: bool,
     /// The shutdown policy for the executors (LIVE-4), or `None` for the fleet's default.
     pub shutdown: Option<Shutdown>,
-    /// Maximum duration of the shutdown, or [`Span::AUTO`].
-    pub shutdown_timeout: Span,
     /// Whether to act as the engine, which registers executors and confirms drains.
     pub act_as_engine: bool,
     /// Whether the fleet keeps running when the reader of its output is gone.
@@ -83,11 +75,6 @@ const STOPPED: &str = "stopped";
 const API_REQUEST: &str = "stop requested";
 const IDLE: &str = "idle for too long";
 const ORPHANED: &str = "the parent process exited";
-/// The reasons for abandoning a shutdown: this run has changed nothing and cannot find out which
-/// executors exist.
-const NEVER_LED: &str = "this process never held the lease and cannot reach the cluster; any existing executors are \
-     left unchanged";
-const NEVER_LISTED: &str = "cannot list the executors; any existing executors are left unchanged";
 
 /// Returns the value of `why` in the JSON `stopping` line. Scripts match on these values, so they
 /// do not change with the text that is shown to the user.
@@ -135,10 +122,7 @@ struct Run<'a> {
     was_killed: bool,
     /// Whether the message about a slow shutdown has been shown.
     wait_reported: bool,
-    /// When the shutdown last waited for drains.
-    last_drain_wait: Instant,
-    /// The cluster operations that are currently failing. If there are any, a slow shutdown checks
-    /// whether to give up.
+    /// The cluster operations that are currently failing.
     failing_operations: BTreeSet<&'static str>,
     /// The sums of the latest status. Unlike the tally, they include the shutdown.
     totals: Totals,
@@ -169,7 +153,6 @@ pub async fn run(
         last_stop: None,
         was_killed: false,
         wait_reported: false,
-        last_drain_wait: Instant::now(),
         failing_operations: BTreeSet::new(),
         totals: Totals::default(),
     };
@@ -185,31 +168,15 @@ pub async fn run(
                 Stop::Requested if run.on_stop_request() => {}
                 Stop::Requested => return Exit::Interrupted,
             },
-            () = sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => match run.shutdown_started {
-                None => {
-                    run.out_of_time = true;
-                    run.begin_shutdown(TIME_LIMIT);
-                }
-                Some(_) => return run.finish(Err("the shutdown timed out and was abandoned".to_owned())),
-            },
+            () = sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => {
+                run.out_of_time = true;
+                run.begin_shutdown(TIME_LIMIT);
+            }
             _ = ticks.tick() => {
                 run.detect_shutdown();
-                if run.waits_for_drains() {
-                    run.last_drain_wait = Instant::now();
-                }
                 let (now, calls) = (run.now(), run.fleet.calls());
                 run.display(|view| view.tick(now, &calls));
-                let elapsed = run.shutdown_started.map(|(since, _)| since.elapsed());
-                if let Some(elapsed) = elapsed.filter(|elapsed| *elapsed >= SLOW_SHUTDOWN) {
-                    if !run.failing_operations.is_empty() {
-                        match run.fleet.sync_state().await {
-                            SyncState::NeverLed => return run.finish(Err(NEVER_LED.to_owned())),
-                            SyncState::NotListed if elapsed >= UNLISTED_SHUTDOWN_TIMEOUT => {
-                                return run.finish(Err(NEVER_LISTED.to_owned()));
-                            }
-                            SyncState::NotListed | SyncState::Synced => {}
-                        }
-                    }
+                if run.shutdown_started.is_some_and(|(since, _)| since.elapsed() >= SLOW_SHUTDOWN) {
                     run.report_wait();
                 }
                 // Leave time for updates even if the view is slow.
@@ -234,26 +201,17 @@ impl Run<'_> {
         Span(u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX))
     }
 
-    /// Returns the time at which the time limit or the shutdown timeout expires.
+    /// Returns the time at which the time limit expires, unless the shutdown has begun.
     fn deadline(&self) -> Option<Instant> {
-        let (from, span) = match self.shutdown_started {
-            None => (self.started, self.options.run_for?),
-            Some((since, _)) => match self.options.shutdown_timeout {
-                Span::AUTO if self.waits_for_drains() => return None,
-                Span::AUTO => (since.max(self.last_drain_wait), SHUTDOWN_TIMEOUT),
-                timeout => (since, timeout),
-            },
-        };
-        from.checked_add(Duration::from_millis(span.0))
+        let limit = self
+            .options
+            .run_for
+            .filter(|_| self.shutdown_started.is_none())?;
+        self.started.checked_add(Duration::from_millis(limit.0))
     }
 
     fn is_draining(&self) -> bool {
         self.policy == Some(Shutdown::Drain)
-    }
-
-    /// Returns whether the shutdown waits for drains, instead of for a cluster that is failing.
-    fn waits_for_drains(&self) -> bool {
-        self.is_draining() && (self.totals.busy > 0 || self.failing_operations.is_empty())
     }
 
     /// Starts or shortens the shutdown. Returns `false` if the run is to exit immediately.
@@ -484,7 +442,6 @@ mod tests {
         updates: VecDeque<(u64, Update)>,
         started: Instant,
         hangs: bool,
-        sync_state: SyncState,
         /// When another client requests a shutdown, and with which policy.
         external_shutdown: Option<(Duration, Shutdown)>,
         recorded: Mutex<Vec<String>>,
@@ -497,7 +454,6 @@ mod tests {
                 updates: updates.into_iter().collect(),
                 started: Instant::now(),
                 hangs: false,
-                sync_state: SyncState::Synced,
                 external_shutdown: None,
                 recorded: Mutex::default(),
                 ended: Mutex::default(),
@@ -558,10 +514,6 @@ mod tests {
 
         fn has_idled_out(&self) -> bool {
             false
-        }
-
-        async fn sync_state(&self) -> SyncState {
-            self.sync_state
         }
 
         fn registered(&self, executor: ExecutorId) {
@@ -645,7 +597,6 @@ mod tests {
             run_for: None,
             until_converged: false,
             shutdown: Some(Shutdown::Delete),
-            shutdown_timeout: Span::seconds(600),
             act_as_engine: false,
             is_service: false,
             log: |_, _| {},
@@ -816,19 +767,6 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn hung_shutdown_times_out() {
-        let options = RunOptions {
-            run_for: Some(Span::seconds(1)),
-            ..default_options()
-        };
-        let mut script = Script::new([(0, at_target(true))]);
-        script.hangs = true;
-        let (exit, summary, took) = play(&options, &mut script).await;
-        assert_eq!((exit, took.as_secs()), (Exit::Failed, 601));
-        assert!(summary.is_some());
-    }
-
-    #[tokio::test(start_paused = true)]
     async fn wait_message_depends_on_shutdown_policy() {
         for (shutdown, message) in [
             (Shutdown::Delete, "waiting for 3 executors to terminate;"),
@@ -847,7 +785,12 @@ mod tests {
             script.hangs = true;
             let (_stop, mut stops) = unbounded_channel();
             let mut view = RecordingView::default();
-            run(&options, &mut script, &mut view, &mut stops).await;
+            let run = run(&options, &mut script, &mut view, &mut stops);
+            assert!(
+                tokio::time::timeout(Duration::from_secs(60), run)
+                    .await
+                    .is_err()
+            );
             assert!(view.notes[0].starts_with(message), "{:?}", view.notes);
         }
     }
@@ -862,7 +805,6 @@ mod tests {
         status.groups.insert("small".into(), group);
         let options = RunOptions {
             shutdown: None,
-            shutdown_timeout: Span::AUTO,
             ..default_options()
         };
         let mut script = Script::new([(0, Update::Status(Arc::new(status)))]);
@@ -883,28 +825,6 @@ mod tests {
             view.notes[0],
             "waiting for the tasks of 2 executors; press Ctrl-C to delete the executors immediately"
         );
-    }
-
-    /// If the cluster is failing, a run that never held the lease or never listed the executors
-    /// does not wait for the full shutdown timeout.
-    #[tokio::test(start_paused = true)]
-    async fn shutdown_is_abandoned_early_if_never_synced() {
-        for (sync_state, seconds) in [
-            (SyncState::NeverLed, 3),
-            (SyncState::NotListed, 16),
-            (SyncState::Synced, 601),
-        ] {
-            let options = RunOptions {
-                run_for: Some(Span::seconds(1)),
-                ..default_options()
-            };
-            let warning = evenkeel_runtime::Warning::from("no answer".to_owned())
-                .with_operation(evenkeel_runtime::Operation::Lease);
-            let mut script = Script::new([(0, Update::Event(Event::Trouble(warning)))]);
-            (script.hangs, script.sync_state) = (true, sync_state);
-            let (exit, _, took) = play(&options, &mut script).await;
-            assert_eq!((exit, took.as_secs()), (Exit::Failed, seconds));
-        }
     }
 
     #[tokio::test(start_paused = true)]

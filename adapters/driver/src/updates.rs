@@ -29,18 +29,6 @@ pub enum Update {
     Finished(Result<(), String>),
 }
 
-/// How far this controller has got in taking over the fleet.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SyncState {
-    /// The controller has never held the lease.
-    NeverLed,
-    /// The controller has held the lease but has never listed the executors.
-    NotListed,
-    /// The controller has listed the executors, or has already stopped so that there is nothing to
-    /// wait for.
-    Synced,
-}
-
 /// The operations that the run loop needs from a fleet. Tests implement it with a script.
 #[async_trait]
 pub trait FleetControl: Send {
@@ -59,9 +47,6 @@ pub trait FleetControl: Send {
 
     /// Returns whether the fleet is shutting itself down because it was idle for too long.
     fn has_idled_out(&self) -> bool;
-
-    /// Returns how far this controller has got in taking over the fleet.
-    async fn sync_state(&self) -> SyncState;
 
     /// Reports that the executor has registered.
     fn registered(&self, executor: ExecutorId);
@@ -210,14 +195,6 @@ impl FleetControl for RunningFleet {
 
     fn has_idled_out(&self) -> bool {
         self.handle().has_idled_out()
-    }
-
-    async fn sync_state(&self) -> SyncState {
-        match self.handle().snapshot().await {
-            Ok(snapshot) if snapshot.incarnation() == 0 => SyncState::NeverLed,
-            Ok(snapshot) if snapshot.listed_to().is_none() => SyncState::NotListed,
-            _ => SyncState::Synced,
-        }
     }
 
     fn registered(&self, executor: ExecutorId) {

@@ -112,8 +112,8 @@ impl Leader {
         let mut step = self.keeper.begin(now(), Timestamp::now(), operation);
         let result = loop {
             let request = match step {
-                LeaseStep::Ask(request) => request,
-                LeaseStep::Say(result) => break result,
+                LeaseStep::Send(request) => request,
+                LeaseStep::Done(result) => break result,
             };
             let response = timeout(REQUEST_TIMEOUT, self.cluster.lease(request)).await;
             let response = response.unwrap_or(Err(LeaseError::Failed(Failure::TimedOut)));

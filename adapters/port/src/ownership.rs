@@ -1,37 +1,15 @@
 //! The capability of a cluster to delete executors together with their driver or their owner.
 
 use async_trait::async_trait;
-pub use evenkeel_api::expiry::LifetimeError;
 use evenkeel_api::pod::{Metadata, OwnerReference};
-use evenkeel_core::input::Failure;
-use std::time::Duration;
+pub use evenkeel_core::fleet::{Binding, Lifetime, LifetimeError};
+use evenkeel_core::{
+    fleet::{OwnerSupport, Request, Response},
+    input::Failure,
+};
 
 /// Selects pods by their metadata.
 pub type PodFilter = dyn Fn(&Metadata) -> bool + Send + Sync;
-
-/// How long a fleet's executors may live (LIVE-3).
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Lifetime {
-    /// Until the driver is gone, and no other has taken over in time.
-    Driver,
-    /// Until the owner that the user has chosen is deleted.
-    Owner(OwnerReference),
-    /// Until they are deleted.
-    Unlimited,
-    /// The fleet has deleted its executors, so whatever limited their lifetime can be removed.
-    Ended,
-}
-
-/// The result of [`Ownership::set_lifetime`].
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Binding {
-    /// For [`Lifetime::Driver`], the owner that the fleet gives its pods and their other objects.
-    pub owner: Option<OwnerReference>,
-    /// When the fleet has to set the lifetime again, if it expires.
-    pub renew_after: Option<Duration>,
-    /// Why the lifetime is not fully enforced.
-    pub warning: Option<String>,
-}
 
 /// Keeps the fleet's pods and claims attached to their owner (LIVE-3). A fleet on a
 /// [`Cluster`](crate::Cluster) without this capability assumes that its owner never changes, and
@@ -43,7 +21,8 @@ pub trait Ownership: Send + Sync {
     /// due or the lifetime changes; and before releasing it. The call may be canceled at any point.
     ///
     /// # Errors
-    /// The fleet retries, except that it fails if its first call is refused.
+    /// The fleet fails if its first call is refused. Otherwise it retries, and starts without the
+    /// lifetime after 10 seconds.
     async fn set_lifetime(
         &self,
         _lifetime: &Lifetime,
@@ -75,5 +54,18 @@ pub trait Ownership: Send + Sync {
     /// The owner could not be read.
     async fn owner_now(&self, owner: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {
         Ok(Some(owner.clone()))
+    }
+
+    /// Returns who enforces the lifetime. With timers, the core does, through
+    /// [`request`](Self::request) instead of [`set_lifetime`](Self::set_lifetime).
+    #[doc(hidden)]
+    fn support(&self) -> OwnerSupport {
+        OwnerSupport::Delegated
+    }
+
+    /// Sends a request that none of the other methods covers.
+    #[doc(hidden)]
+    async fn request(&self, _request: Request) -> Response {
+        Response::Failed(Failure::Server(501).into())
     }
 }

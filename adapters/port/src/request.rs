@@ -75,14 +75,14 @@ pub enum Request {
         /// The claim's name.
         name: Name,
     },
-    /// Create the Secret from which a pod reads its credentials. Only a cluster that
+    /// Create a Secret from which pods read their credentials. Only a cluster that
     /// [has Secrets](crate::ClusterInfo::has_secrets) gets this request.
     CreateSecret {
         /// The Secret's name.
         name: Name,
-        /// The name and the UID of the pod that owns the Secret. Without one, the request is a dry
+        /// The names and the UIDs of the pods that own the Secret. Without any, the request is a dry
         /// run, which shows whether a new pod would get its Secret.
-        pod: Option<(Name, Uid)>,
+        owners: Vec<(Name, Uid)>,
         /// The Secret's keys and values.
         data: BTreeMap<String, String>,
     },
@@ -106,8 +106,7 @@ impl Request {
             | Self::MarkFinished { name, .. }
             | Self::Annotate { name, .. }
             | Self::Resize { name, .. } => Some(name),
-            Self::CreateSecret { pod, .. } => pod.as_mut().map(|(name, _)| name),
-            Self::CreateClaim { .. } | Self::DeleteClaim { .. } => None,
+            Self::CreateClaim { .. } | Self::DeleteClaim { .. } | Self::CreateSecret { .. } => None,
         }
     }
 

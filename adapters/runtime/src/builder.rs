@@ -1,10 +1,12 @@
 //! The builder that configures and starts a fleet.
 
 use super::{
+    clock::Clock,
+    credentials::Credentials,
     drop_guard::{DropGuard, Ownership},
     groups::{
         GroupSpec,
-        desired::{DesiredState, GroupError, OwnerChoice},
+        desired::{DesiredState, GroupError},
         request::RequestMaker,
     },
     handle::{Events, Handle, Running},
@@ -21,21 +23,16 @@ use super::{
         tracker::DiagnosticTracker,
     },
     task::{
-        Lease, Task, TaskResult,
-        clock::Clock,
-        credentials::{Credentials, Secrets},
-        eviction_protection,
-        lost::LostExecutors,
-        node_avoidance::Replacements,
-        owner::OwnerState,
+        state::{Lease, Task, TaskResult},
         target_saver::TargetSaver,
         write_permit::WritePermits,
     },
 };
 use evenkeel_api::pod::OwnerReference;
 use evenkeel_core::{
-    Config, ConfigError, Controller, ExecutorId, Group, Name, Span,
+    Config, ConfigError, ExecutorId, Group, Name, Span,
     config::{Fallback, GroupConfig, Shrink},
+    fleet::{FleetController, Settings},
     flight::Head,
     input::{DesiredChange, DesiredGroup, Shutdown},
     observed::Input,
@@ -297,10 +294,7 @@ impl FleetBuilder {
     /// 2 minutes. If the cluster allows no such owner, the fleet fails with
     /// [`RunError::NoOwner`](crate::RunError::NoOwner).
     pub fn owner(mut self, owner: Option<OwnerReference>) -> Self {
-        self.desired.owner_choice = match owner {
-            Some(_) => OwnerChoice::Explicit,
-            None => OwnerChoice::Default,
-        };
+        self.desired.has_explicit_owner = owner.is_some();
         self.desired.requests_mut().owner = owner;
         self
     }
@@ -308,7 +302,7 @@ impl FleetBuilder {
     /// Gives the executors no owner, like `owner: none` in a fleet file. They then outlive a driver
     /// that ends without a shutdown.
     pub fn without_owner(mut self) -> Self {
-        self.desired.owner_choice = OwnerChoice::Explicit;
+        self.desired.has_explicit_owner = true;
         self.desired.requests_mut().owner = None;
         self
     }
@@ -476,9 +470,19 @@ impl FleetBuilder {
         let copy = (observer.as_ref()).map_or_else(simulation_sink, |it| it.flight_sink());
         let sink = tee(self.recorder, copy);
         let recorder = Recorder::begin(sink, self.record_buffer_bytes, head)?;
-        let controller = Controller::new(config.clone(), fleet.clone());
+        self.credentials.has_secrets = cluster.info().has_secrets;
+        let settings = Settings {
+            owners: cluster
+                .ownership()
+                .map(|it| it.support())
+                .unwrap_or_default(),
+            policy: self.desired.policy(),
+            has_secrets: self.credentials.need_secrets(),
+            has_annotations: config.shrinking.protect_busy,
+        };
+        let controller = FleetController::new(config.clone(), fleet.clone(), settings);
         let (inputs, inbox) = mpsc::unbounded_channel();
-        let (status_tx, status) = Publisher::channel(controller.status().clone());
+        let (status_tx, status) = Publisher::channel(controller.status());
         let (event_tx, events) = mpsc::unbounded_channel();
         let (lease, numbers) = if self.lease {
             let numbers = Numbers::default();
@@ -522,20 +526,6 @@ impl FleetBuilder {
             .instrument(span.clone());
         tasks.spawn_on(monitor, &runtime);
         let desired = Arc::new(Mutex::new(self.desired));
-        let write_permits = WritePermits::new(clock.clone());
-        if config.shrinking.protect_busy {
-            let annotator = eviction_protection::sync_annotations(
-                fleet.clone(),
-                cluster.clone(),
-                desired.clone(),
-                inputs.clone(),
-                write_permits.clone(),
-            );
-            let annotator = annotator
-                .map(|()| TaskResult::Nothing)
-                .instrument(span.clone());
-            tasks.spawn_on(annotator, &runtime);
-        }
         let (running, ended) = std::sync::mpsc::channel();
         let mut handle = Handle {
             fleet: fleet.clone(),
@@ -551,19 +541,16 @@ impl FleetBuilder {
             _ownership: Ownership::default(),
         };
         let mut task = Task {
+            write_permits: WritePermits::new(clock.clone()),
+            lease_permits: WritePermits::new(clock.clone()),
             clock,
-            controller,
-            secrets: Secrets::new(&*cluster, &self.credentials),
+            fleet: controller,
             cluster,
             handle: handle.clone(),
             credentials: self.credentials,
             api_ca: self.api_ca,
             numbers,
-            owner_state: OwnerState::default(),
             executor_pods,
-            lifetime: Default::default(),
-            write_permits,
-            replacements: Replacements::default(),
             gone_groups: BTreeSet::new(),
             zones: BTreeMap::new(),
             lease: Some(lease),
@@ -577,18 +564,16 @@ impl FleetBuilder {
             events: event_tx,
             _running: running,
             tasks,
-            lost: LostExecutors::default(),
-            retained_pods: Default::default(),
             streams: BTreeMap::new(),
             diagnostics: DiagnosticTracker::default(),
             meter: Meter::new(&fleet, self.metrics_namespace),
             pending_reasons,
         };
-        task.observe(Step::Started(&task.controller));
+        task.observe(Step::Started(task.controller()));
         span.in_scope(|| task.warn_about_config(config.errors(), &[]));
         // Apply the initial desired state before returning the handle, so that the first status
         // already lists the groups.
-        span.in_scope(|| task.handle_input(Input::Desired(initial)));
+        let _ = span.in_scope(|| task.handle_event(Input::Desired(initial).into()));
         let task = runtime.spawn(task.run().instrument(span));
         let guard = |is_shared_by_clones, ended| {
             Arc::new(DropGuard {

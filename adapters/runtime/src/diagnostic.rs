@@ -168,11 +168,18 @@ pub enum Diagnostic {
         /// The reference to the new object.
         owner: OwnerReference,
     },
-    /// The executors may outlive a killed driver, or may not outlive one that leaves them (LIVE-3).
+    /// The executors may outlive a killed driver, or the cluster deletes them although their driver
+    /// runs or has left them (LIVE-3).
     #[non_exhaustive]
     LifetimeNotSet {
         /// The consequence, the cause and the remedies.
         message: String,
+    },
+    /// A Secret with executors' credentials cannot be created, so their containers cannot start.
+    #[non_exhaustive]
+    SecretNotCreated {
+        /// The server's message, or the kind of error.
+        reason: String,
     },
     /// The flight record cannot be written, so recording has stopped.
     #[non_exhaustive]
@@ -225,6 +232,7 @@ impl Diagnostic {
             Self::OwnerNotSet { .. } => "owner_not_set",
             Self::OwnerRecreated { .. } => "owner_recreated",
             Self::LifetimeNotSet { .. } => "lifetime_not_set",
+            Self::SecretNotCreated { .. } => "secret_not_created",
             Self::RecordingStopped { .. } => "recording_stopped",
             Self::InvalidConfig { .. } => "invalid_config",
             Self::WaitingForTasks { .. } => "waiting_for_tasks",
@@ -422,6 +430,10 @@ impl fmt::Display for Diagnostic {
                 owner.kind, owner.name
             ),
             Self::LifetimeNotSet { message } => f.write_str(message),
+            Self::SecretNotCreated { reason } => write!(
+                f,
+                "cannot create the Secret with the executors' credentials: {reason}; retrying"
+            ),
             Self::InvalidConfig { error } => error.fmt(f),
             Self::WaitingForTasks { group, executors } => {
                 let ids: Vec<_> = executors.iter().take(5).map(ToString::to_string).collect();

@@ -1,6 +1,6 @@
 //! Shuts a fleet down when the engine drops it.
 
-use crate::{groups::desired::DesiredState, task::message::Message};
+use crate::{groups::desired::DesiredState, message::Message};
 use evenkeel_port::util::lock;
 use std::{
     convert::Infallible,

@@ -50,6 +50,10 @@ pub fn problem(problem: &Problem) -> (String, &'static str) {
             "allow the driver to get the owner and to patch pods and persistentvolumeclaims, and \
              check that no admission policy removes ownerReferences",
         ),
+        Problem::ExecutorsExpiring => (
+            "the cluster will delete all executors 10 minutes after this driver last extended their Job".to_owned(),
+            "restore the driver's access to Leases, for example by logging in again, or start another driver",
+        ),
         other => (format!("{other:?}"), UNKNOWN_REMEDY),
     }
 }

@@ -2,13 +2,15 @@
 //! events, and a future for completion.
 
 use super::{
+    clock::Clock,
     diagnostic::{Diagnostic, Warning},
     drop_guard::{DropGuard, Ownership},
     groups::desired::{DesiredState, GroupError},
     lease::numbers::Numbers,
+    message::Message,
+    pool_pods::PoolPods,
     published::Published,
     reporting::pending_reasons::PendingReasons,
-    task::{clock::Clock, message::Message, pool_pods::SharedPoolPods},
 };
 use crate::Internals;
 use evenkeel_core::{
@@ -212,6 +214,9 @@ pub enum RunError {
     /// fleet has not started. The message names the remedies.
     #[error("{0}")]
     NoOwner(String),
+    /// The shutdown has reached the limit that the driver or the command has set.
+    #[error("{0}")]
+    Abandoned(&'static str),
 }
 
 /// The error returned when the fleet has already ended.
@@ -292,7 +297,7 @@ pub struct Handle {
     pub(super) pending_reasons: PendingReasons,
     pub(super) numbers: Numbers,
     pub(super) desired: Arc<Mutex<DesiredState>>,
-    pub(super) pool_pods: Arc<Mutex<SharedPoolPods>>,
+    pub(super) pool_pods: Arc<Mutex<PoolPods>>,
     /// Shuts the fleet down with the last handle. `None` in the handle of the fleet's own task.
     pub(super) _alive: Option<Arc<DropGuard>>,
     pub(super) _ownership: Ownership,

@@ -1,6 +1,7 @@
 //! The operations on a fleet that only Evenkeel's own front ends need.
 
-use crate::Handle;
+use crate::{Handle, message::Message, pool_pods::PodRetention};
+use evenkeel_core::{ExecutorId, Span, fleet::Event, output::Notice};
 use evenkeel_port::util::lock;
 use std::ops::Deref;
 
@@ -13,6 +14,25 @@ impl Internals<'_> {
     /// Makes a drop of the fleet return without waiting for the shutdown.
     pub fn abandon(self) {
         lock(&self.desired).is_abandoned = true;
+    }
+
+    /// Makes the fleet fail if its shutdown takes longer than `limit`. [`Span::AUTO`] is 10 minutes
+    /// after the last drain.
+    pub fn limit_shutdown(self, limit: Span) {
+        let _ = self.send(Message::Event(Event::LimitShutdown(limit)));
+    }
+
+    /// Keeps the pod of a pool's executor until 20 s after the guard is dropped, unless it is
+    /// deleted while it runs.
+    pub fn retain_pod(&self, executor: ExecutorId) -> PodRetention {
+        PodRetention::new(self.pool_pods.clone(), self.inputs.clone(), executor)
+    }
+
+    /// Returns `notice` as the executor's client may see it: with the last lines of output.
+    pub fn with_private_output(&self, notice: &Notice) -> Notice {
+        let mut notice = notice.clone();
+        lock(&self.pool_pods).add_private_output(&mut notice);
+        notice
     }
 }
 

@@ -8,6 +8,8 @@ mod handle;
 
 pub mod autoscale;
 mod builder;
+mod clock;
+mod credentials;
 mod diagnostic;
 mod drop_guard;
 pub mod explanations;
@@ -16,8 +18,10 @@ mod groups;
 mod internals;
 pub mod json;
 mod lease;
+mod message;
 mod pod_names;
 pub mod pool;
+mod pool_pods;
 mod published;
 mod query;
 mod record;
@@ -46,6 +50,7 @@ pub use workers::{Attempt, TaskError, TaskErrorKind, Workers};
 
 // The other crates of Evenkeel use these. The crate `evenkeel` does not export them.
 pub use self::{
+    credentials::{Credentials, SECRET_ENV_VAR},
     groups::{request::RequestMaker, rolls::as_said},
     handle::kill_requests,
     internals::Internals,
@@ -54,11 +59,11 @@ pub use self::{
         saved_targets::kept_targets,
     },
     pod_names::with_default_pod_names,
+    pool_pods::PodRetention,
     record::{
         flight::{Steps, open as open_record},
         redact::redacted,
         tee::FLIGHT_ENV_VAR,
     },
     reporting::pool_waits::HireReport,
-    task::{credentials::SECRET_ENV_VAR, pool_pods::PodRetention},
 };

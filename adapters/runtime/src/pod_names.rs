@@ -180,6 +180,9 @@ impl Wrapper for NumberedPods {
     }
 
     async fn submit(&self, mut request: Request) -> Outcome {
+        if let Request::CreateSecret { owners, .. } = &mut request {
+            (owners.iter_mut()).for_each(|(name, _)| *name = self.names.actual(name));
+        }
         let Some(name) = request.pod_name_mut() else {
             return self.cluster.submit(request).await;
         };

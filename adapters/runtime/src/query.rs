@@ -2,9 +2,9 @@
 
 use super::{
     handle::{Closed, Handle},
+    message::{Message, query},
     record::buffer::Flight,
     reporting::{costs, pending_reasons::Reasons},
-    task::message::{Message, query},
 };
 use crate::{
     Internals,

@@ -21,6 +21,7 @@ use std::collections::BTreeMap;
 
 const ZONE: &str = "cluster/zone";
 const PULLING: &str = "cluster/pulling";
+const LOG_IN_USE: &str = "cluster/log-in-use";
 const DISK_LIMIT: &str = "cluster/disk_limit";
 
 /// Ends the message of a refusal because the executors' owner no longer exists.
@@ -149,6 +150,7 @@ impl ClusterMetric {
         let (name, value) = match self {
             Self::Zone(zone) => (ZONE, zone.0),
             Self::Pulling(pulling) => (PULLING, pulling.into()),
+            Self::LogInUse(is_in_use) => (LOG_IN_USE, is_in_use.into()),
             Self::DiskLimit(bytes) => (DISK_LIMIT, bytes.try_into().unwrap_or(i64::MAX)),
         };
         EngineReport::Metric {
@@ -163,6 +165,7 @@ impl ClusterMetric {
         match name {
             ZONE => Some(Self::Zone(ZoneId(value))),
             PULLING => Some(Self::Pulling(value != 0)),
+            LOG_IN_USE => Some(Self::LogInUse(value != 0)),
             DISK_LIMIT => value.try_into().ok().map(Self::DiskLimit),
             _ => None,
         }

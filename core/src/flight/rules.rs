@@ -144,6 +144,11 @@ impl Config {
         self.rules_version >= 5
     }
 
+    /// POOL: the controller cleaned up a pool's finished pod at once, and the runtime hid the pod.
+    pub(crate) fn retains_pool_pods(&self) -> bool {
+        self.rules_version >= 5
+    }
+
     /// LIVE-2: a saved release or kill was forgotten if the first list lacked the executor's pod.
     pub(crate) fn remembers_unlisted_removals(&self) -> bool {
         self.rules_version >= 5

@@ -2,11 +2,16 @@
 
 use super::{Error, WorkerPod, WorkerView};
 use crate::{
+    fleet::OwnerReference,
     input::{ClaimView, ContainerView, Labels, MemoryView, Phase},
     types::{ExecutorId, Group, Name, Revision, Span, Uid},
 };
 use serde::{Deserialize, Serialize};
-use std::{num::NonZeroU64, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    num::NonZeroU64,
+    sync::Arc,
+};
 
 /// The parts of a pod that decisions use. An adapter starts from
 /// [`accepted`](Self::accepted), and sets the fields that it knows.
@@ -168,6 +173,11 @@ pub struct Listing {
     pub claims: Vec<ClaimView>,
     /// Names of the objects that could not be decoded.
     pub undecodable: Vec<Name>,
+    /// The UIDs of the pods that have exactly one owner, by that owner (LIVE-3). The controller
+    /// does not read this, and flight records omit it.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub owners: BTreeMap<OwnerReference, BTreeSet<Uid>>,
 }
 
 impl Listing {
@@ -179,7 +189,18 @@ impl Listing {
             pods,
             claims: Vec::new(),
             undecodable: Vec::new(),
+            owners: BTreeMap::new(),
         }
+    }
+
+    /// Adds a pod that has these owners.
+    #[doc(hidden)]
+    pub fn push_pod(&mut self, pod: PodView, owners: &[OwnerReference]) {
+        if let [owner] = owners {
+            let pods = self.owners.entry(owner.clone()).or_default();
+            pods.insert(pod.uid.clone());
+        }
+        self.pods.push(pod);
     }
 }
 

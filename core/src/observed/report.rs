@@ -120,6 +120,8 @@ pub enum ClusterMetric {
     Pulling(bool),
     /// The pod's own disk limit that the executor exceeded, in bytes (MORE).
     DiskLimit(u64),
+    /// Whether a client is reading the executor's log, which needs its pod (POOL).
+    LogInUse(bool),
 }
 
 /// Identifies a zone by a hash of its name. The core only compares zones, so a collision would make

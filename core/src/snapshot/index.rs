@@ -316,6 +316,8 @@ impl<S: Scope> Reducer<'_, S> {
         due_at(executor.reporter_expires_at(config), WakeReason::Idle);
         due_at(executor.resize_deadline(), WakeReason::Retry);
         due_at(executor.final_phase_deadline(config), WakeReason::Overdue);
+        let retained_until = executor.retained_until().filter(|at| *at < Time::NEVER);
+        due_at(retained_until, WakeReason::Overdue);
         let start_deadline = executor.start_deadline(config, now);
         if let StartDeadline::At(at, reason) = start_deadline {
             due_at(Some(at), reason);
@@ -409,7 +411,9 @@ fn counter_flags(
     counter_flags.add(Counter::Idle, busy == Some(false) && counts);
     counter_flags.add(Counter::Billable, is_billable(config, executor));
     if !counts {
-        add_leaving_counters(&mut counter_flags, config, executor, class);
+        if !executor.is_retained() {
+            add_leaving_counters(&mut counter_flags, config, executor, class);
+        }
         return counter_flags;
     }
     counter_flags.add(Counter::Counting, true);

@@ -718,6 +718,13 @@ impl ExecutorState<'_> {
         self.executor.is_finishing_tasks(config)
     }
 
+    /// Returns whether the executor's drain has begun, and has not ended.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_draining(&self) -> bool {
+        matches!(self.executor.lifecycle, Lifecycle::Draining { .. })
+    }
+
     /// Returns what the executor's pod shows about its worker (SERVICE).
     #[must_use]
     pub fn worker(&self) -> WorkerView {

@@ -106,6 +106,7 @@ fn simulate(fleet: &FleetFile, seed: Option<u64>, duration: Span, shutdown: bool
         versions: BTreeMap::new(),
         lease: fleet.lease,
         owner: false,
+        protections: Default::default(),
         world: WorldConfig::default().with_fault_profile(profile),
     };
     let mut simulation = Simulation::watched(setup, engine, None, None, None);

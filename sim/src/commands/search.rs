@@ -332,6 +332,7 @@ fn parse_mix(faults: &str) -> Result<Mix, String> {
         "swarm" => return Ok(Mix::Swarm),
         "pool" => return Ok(Mix::Pool),
         "workers" => return Ok(Mix::Workers),
+        "company" => return Ok(Mix::Company),
         "scale-in" => return Ok(Mix::ScaleIn),
         _ => {}
     }

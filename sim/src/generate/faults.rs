@@ -80,6 +80,9 @@ const NOW: Span = Span(0);
 
 /// Generates one fault.
 fn generate_fault(rng: &mut Generator, kind: Kind, size: Size, case: &TestCase) -> Events {
+    if super::company::KINDS.contains(&kind) {
+        return super::company::fault(rng, kind);
+    }
     let single = request_fault(rng, kind, case)
         .or_else(|| server_fault(rng, kind, size))
         .or_else(|| watch_fault(rng, kind))

@@ -1,6 +1,7 @@
 //! Generates a test case from a seed: a fleet, its cluster, the engine's activity, and a mix of
 //! faults.
 
+mod company;
 mod config;
 mod faults;
 mod pool;
@@ -92,6 +93,9 @@ pub enum Mix {
     /// Like [`Swarm`](Self::Swarm), but all groups remove idle executors, with a measured timeout
     /// and consolidation.
     ScaleIn,
+    /// Like [`Swarm`](Self::Swarm), but every fleet has its protections, and meets the faults of a
+    /// company's cluster. In a swarm, a quarter of the small test cases do.
+    Company,
 }
 
 /// Generates the test case for `seed`. If `size` is `None`, 90% of the test cases are small, 9%
@@ -134,6 +138,7 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
         seed: rng.0.u64(..),
         lease,
         owner: rng.percent(50) || has(Kind::OwnerGone),
+        protections: Default::default(),
         cluster: generate_cluster(&mut rng, size),
         engine: EngineBehavior {
             registers_after: rng.choose(&[Span(10), Span(1000), Span(5000)]),
@@ -168,7 +173,7 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
         config::generate_long_tasks(&mut Generator::named_stream(seed, "long tasks"), &mut case);
     }
     let mut happenings = generate_engine_events(&mut rng, size, duration, &names);
-    for kind in &kinds {
+    for kind in kinds.iter().filter(|it| !company::KINDS.contains(it)) {
         happenings.extend(faults::generate_faults(&mut rng, *kind, size, &case));
     }
     if has(Kind::Ends) {
@@ -184,6 +189,12 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
     happenings.retain(|happening| happening.at.0 < duration.0);
     happenings.sort_by_key(|happening| happening.at);
     case.happenings = happenings;
+    company::extend(
+        &mut Generator::named_stream(seed, "company"),
+        &mut case,
+        size,
+        mix,
+    );
     case
 }
 
@@ -204,7 +215,7 @@ const PROCESS_KINDS: [Kind; 7] = [
 fn generate_kinds(rng: &mut Generator, mix: &Mix) -> Vec<Kind> {
     match mix {
         Mix::Only(kinds) => kinds.clone(),
-        Mix::Swarm | Mix::Pool | Mix::Workers | Mix::ScaleIn => {
+        Mix::Swarm | Mix::Pool | Mix::Workers | Mix::ScaleIn | Mix::Company => {
             // Usually enable few kinds and occasionally many, because some faults mask others.
             let share = rng.choose(&[2u8, 5, 10, 20, 40]);
             let outgrows = rng.percent(4);
@@ -220,7 +231,10 @@ fn generate_kinds(rng: &mut Generator, mix: &Mix) -> Vec<Kind> {
                 Kind::Outgrown | Kind::MemoryCeiling | Kind::MemoryQuota | Kind::NodeDrain => 0,
                 _ => share,
             };
-            let kinds = Kind::ALL.iter().filter(|kind| rng.percent(share_of(kind)));
+            let kinds = Kind::ALL
+                .iter()
+                .filter(|kind| !company::KINDS.contains(kind));
+            let kinds = kinds.filter(|kind| rng.percent(share_of(kind)));
             let mut kinds: Vec<Kind> = kinds.copied().collect();
             // Removing the lease destroys the state that the next process needs, so don't combine
             // it with process faults.

@@ -53,6 +53,7 @@ pub(super) fn test_case(seed: u64) -> TestCase {
         config,
         lease: true,
         owner: false,
+        protections: Default::default(),
         cluster: generate_cluster(&mut rng, Size::Small),
         groups: [(group.clone(), spec)].into(),
         engine: EngineBehavior::PROMPT,

@@ -60,6 +60,7 @@ pub(super) fn test_case(seed: u64) -> TestCase {
         config: generate_config(&mut rng, &group),
         lease: true,
         owner: false,
+        protections: Default::default(),
         cluster: generate_cluster(&mut rng, Size::Small),
         groups: [(group.clone(), spec)].into(),
         engine: EngineBehavior::PROMPT,

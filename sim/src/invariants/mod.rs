@@ -33,6 +33,7 @@ mod pending_limit;
 mod private_pool_claims;
 mod probed_outage;
 pub mod properties;
+mod retained_pods;
 mod rollout_availability;
 mod serving_executors_stay;
 mod slowing_retries;
@@ -326,6 +327,7 @@ pub fn all_invariants() -> Vec<Box<dyn Invariant>> {
     vec![
         Box::<executor_limit::ExecutorLimit>::default(),
         Box::<no_leaked_pods::NoLeakedPods>::default(),
+        Box::<retained_pods::RetainedPods>::default(),
         Box::<unique_ids::UniqueIds>::default(),
         Box::<justified_deletes::JustifiedDeletes>::default(),
         Box::<one_open_write::OneOpenWrite>::default(),

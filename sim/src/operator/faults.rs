@@ -6,7 +6,7 @@ use super::{
     simulation::Simulation,
 };
 use evenkeel::{
-    core::{ActionId, Span, Time, output::Why},
+    core::{Span, Time, output::Why},
     port::Request,
 };
 
@@ -92,7 +92,7 @@ impl Simulation {
         self.edit(self.desired.target, template);
     }
 
-    /// Deletes a pod by force, together with the Secret that it owns, and lets an attempt of its create
+    /// Deletes a pod by force, and lets an attempt of its create
     /// arrive that no operator awaits anymore.
     fn copy_pod(&mut self) {
         let pods = self.pods.iter().map(|(id, pod)| (*id, pod.template));
@@ -102,9 +102,8 @@ impl Simulation {
         let (name, manifest) = (id.pod_name(FLEET), self.plan.manifest(id, template));
         let _ = self.world.delete_by_force(&name);
         self.pods.remove(&id);
-        self.secrets.remove(&id);
         let create = Request::Create { name, manifest };
-        self.send(0, Message::Write(ActionId(0), Why::Grow1, create));
+        self.send(0, Message::Write(None, Why::Grow1, create));
         self.note("late copy", || id.to_string());
     }
 

@@ -4,7 +4,8 @@
 use super::plan::{FLEET, GROUP, Plan, Workers};
 use evenkeel::{
     core::{
-        ActionId, Controller, ExecutorId, RequestId, Revision, Time,
+        ExecutorId, RequestId, Revision, Time, Uid,
+        fleet::{Command, CommandId, Event, FleetController, SecretId, Settings, Write},
         input::{Checkpoint, DesiredChange, DesiredGroup, LeaseResult},
         observed::{Input, Load, Outcome, PodView, WorkReport},
         operator::{
@@ -16,7 +17,6 @@ use evenkeel::{
             tokens::MissingTokens,
         },
         output::{Action, LeaseOperation, Notice, Output, Why},
-        secrets::{Attempt, PendingSecrets},
         work::WorkReply,
     },
     fake::WatchId,
@@ -27,12 +27,12 @@ use std::collections::BTreeSet;
 /// Something that is on its way.
 #[derive(Debug)]
 pub(super) enum Message {
-    /// A write of the controller reaches the API server.
-    Write(ActionId, Why, Request),
+    /// A write of the controller reaches the API server. A late copy has no id.
+    Write(Option<CommandId>, Why, Request),
     List(RequestId, Time),
     Watch(RequestId, Revision),
     Patch(Patch),
-    Secret(Attempt),
+    Secret(CommandId, SecretId, Vec<(ExecutorId, Uid)>),
     /// A write of the webhook, for a pod as it was read, reaches the API server.
     Evict(ExecutorId, Box<PodView>, Removal),
     /// A probe reaches the pod that has its address by then.
@@ -55,13 +55,10 @@ pub(super) struct Instance {
     /// The hash of the spec's template.
     template: u64,
     plan: Plan,
-    controller: Controller,
+    fleet: FleetController,
     probes: Probes,
     marks: Marks,
     tokens: MissingTokens,
-    secrets: PendingSecrets,
-    /// The failed creates of Secrets, each with the time of its retry.
-    secret_retries: Vec<(Time, Attempt)>,
     /// The pods with a patch in flight.
     patching: BTreeSet<ExecutorId>,
     next_poll: Time,
@@ -70,6 +67,10 @@ pub(super) struct Instance {
 impl Instance {
     /// `stored` has the templates that, according to the Fleet's status, are drained by SIGTERM.
     pub fn start(plan: &Plan, incarnation: u32, stored: BTreeSet<u64>) -> Self {
+        let settings = Settings {
+            has_secrets: plan.uses_secrets(),
+            ..Settings::default()
+        };
         Self {
             incarnation,
             watch: None,
@@ -79,12 +80,10 @@ impl Instance {
             sigterm: Sigterm::new(stored),
             template: 0,
             plan: plan.clone(),
-            controller: Controller::new(plan.config(), FLEET.into()),
+            fleet: FleetController::new(plan.config(), FLEET.into(), settings),
             probes: Probes::default(),
             marks: Marks::default(),
             tokens: MissingTokens::default(),
-            secrets: PendingSecrets::default(),
-            secret_retries: Vec::new(),
             patching: BTreeSet::new(),
             next_poll: Time(0),
         }
@@ -102,38 +101,51 @@ impl Instance {
         self.observe(now, Input::Desired(change));
     }
 
-    pub fn observe(&mut self, now: Time, input: Input) {
-        self.controller.observe(now, input);
-        while let Some(output) = self.controller.poll() {
-            match output {
-                Output::Execute {
-                    id, action, why, ..
-                } => {
-                    let request = self.request(action);
-                    self.outbox.push(Message::Write(id, why, request));
-                }
-                Output::List { request, .. } => self.outbox.push(Message::List(request, now)),
-                Output::Watch { request, from } => self.outbox.push(Message::Watch(request, from)),
-                Output::Lease(operation) => {
-                    let result = self.lease(&operation);
-                    self.controller.observe(now, Input::Lease(result));
-                }
-                Output::Notice(Notice::Drain { executor, .. }) => {
-                    self.chosen.push(executor);
-                    self.next_poll = now;
-                }
-                _ => {}
+    pub fn observe(&mut self, now: Time, event: impl Into<Event>) {
+        self.fleet.observe(now, event.into());
+        loop {
+            let input = self.fleet.next_input();
+            let mut is_done = input.is_none();
+            while let Some(command) = self.fleet.poll() {
+                is_done = false;
+                self.execute(now, command);
+            }
+            match input {
+                Some(input) => drop(self.fleet.step(input)),
+                None if is_done => return,
+                None => {}
             }
         }
-        self.send_secrets();
     }
 
-    fn send_secrets(&mut self) {
-        let attempts = self.secrets.take_due(self.controller.snapshot());
-        if self.plan.uses_secrets() {
-            self.outbox
-                .extend(attempts.into_iter().map(Message::Secret));
-        }
+    fn execute(&mut self, now: Time, command: Command) {
+        let message = match command {
+            Command::Write(id, Write::Action(write)) => match write.secret_refusal {
+                Some(refusal) => {
+                    return self
+                        .fleet
+                        .observe(now, Event::Written(id, Outcome::Refused(refusal)));
+                }
+                None => Message::Write(Some(id), write.why, self.request(write.action)),
+            },
+            Command::Write(id, Write::Secret(secret, owners)) => {
+                Message::Secret(id, secret, owners)
+            }
+            Command::Output(Output::List { request, .. }) => Message::List(request, now),
+            Command::Output(Output::Watch { request, from }) => Message::Watch(request, from),
+            Command::Output(Output::Lease(operation)) => {
+                return self
+                    .fleet
+                    .observe(now, Input::Lease(self.lease(&operation)).into());
+            }
+            Command::Output(Output::Notice(Notice::Drain { executor, .. })) => {
+                self.chosen.push(executor);
+                self.next_poll = now;
+                return;
+            }
+            _ => return,
+        };
+        self.outbox.push(message);
     }
 
     /// The leader's own Lease already excludes other operators.
@@ -149,17 +161,14 @@ impl Instance {
         }
     }
 
-    fn request(&mut self, action: Action) -> Request {
+    fn request(&self, action: Action) -> Request {
         match action {
             Action::Create {
                 executor, template, ..
-            } => {
-                self.secrets.add(executor);
-                Request::Create {
-                    name: executor.pod_name(FLEET),
-                    manifest: self.plan.manifest(executor, template),
-                }
-            }
+            } => Request::Create {
+                name: executor.pod_name(FLEET),
+                manifest: self.plan.manifest(executor, template),
+            },
             Action::Delete {
                 executor,
                 uid,
@@ -174,26 +183,22 @@ impl Instance {
     }
 
     pub fn tick(&mut self, now: Time) {
-        for (_, attempt) in self.secret_retries.extract_if(.., |(at, _)| *at <= now) {
-            self.secrets.retry(self.controller.snapshot(), &attempt);
-        }
-        self.send_secrets();
-        if self.controller.wake_at().is_some_and(|(at, _)| at <= now) {
+        if self.fleet.wake_at().is_some_and(|at| at <= now) {
             self.observe(now, Input::Wake);
         }
-        if now >= self.next_poll && self.controller.snapshot().is_acting() {
+        if now >= self.next_poll && self.fleet.controller().snapshot().is_acting() {
             self.next_poll = now.after(probes::INTERVAL);
             self.poll(now);
         }
     }
 
     fn poll(&mut self, now: Time) {
-        let snapshot = self.controller.snapshot().clone();
+        let snapshot = self.fleet.controller().snapshot().clone();
         let templates = snapshot.executors().map(|(_, worker)| worker.template());
         let recent = self.recent.update(now, templates.chain([self.template]));
         self.sigterm.update(&recent);
         for report in self.sigterm.due(&snapshot) {
-            self.observe(now, report.into());
+            self.observe(now, Input::from(report));
         }
         let is_probed = self.plan.workers == Workers::Probed;
         let probes = self.probes.start(now, &snapshot, |_, _| is_probed);
@@ -226,12 +231,6 @@ impl Instance {
         self.patching.remove(&id);
     }
 
-    pub fn on_secret(&mut self, now: Time, attempt: Attempt, outcome: &Outcome) {
-        if let Some(delay) = attempt.retry_after(outcome) {
-            self.secret_retries.push((now.after(delay), attempt));
-        }
-    }
-
     pub fn on_probed(
         &mut self,
         now: Time,
@@ -239,18 +238,18 @@ impl Instance {
         answer: Answer,
         load: Option<Load>,
     ) {
-        let snapshot = self.controller.snapshot();
+        let snapshot = self.fleet.controller().snapshot();
         if let Some(report) = self.probes.finish(now, snapshot, request, answer) {
-            self.observe(now, report.with_load(load).into());
+            self.observe(now, Input::from(report.with_load(load)));
         }
-        let next = self.probes.resume(self.controller.snapshot());
+        let next = self.probes.resume(self.fleet.controller().snapshot());
         self.outbox.extend(next.into_iter().map(Message::Probe));
     }
 
     pub fn on_report(&mut self, now: Time, report: WorkReport, serial: u64) {
-        self.observe(now, report.into());
-        let snapshot = self.controller.snapshot();
-        let reply = snapshot.reply_to(self.controller.config(), &report);
+        self.observe(now, Input::from(report));
+        let snapshot = self.fleet.controller().snapshot();
+        let reply = snapshot.reply_to(self.fleet.controller().config(), &report);
         let patch = Patch::before_reply(snapshot, report.executor, report.source.reporter());
         if let Some(patch) = patch.filter(|_| reply == WorkReply::Wait) {
             self.send_patch(patch);

@@ -12,7 +12,8 @@ use crate::invariants::Violation;
 use evenkeel::{
     api::labels,
     core::{
-        ExecutorId, Span, Time,
+        ExecutorId, Span, Time, Uid,
+        fleet::{self, SecretId},
         input::{DesiredGroup, Failure},
         observed::{
             Input, Outcome, RecordedState, Refusal, Reporter, Source, WatchEvent, WorkReport,
@@ -50,8 +51,8 @@ pub(super) struct Simulation {
     pub plan: Plan,
     pub desired: DesiredGroup,
     pub pods: BTreeMap<ExecutorId, Pod>,
-    /// The workers whose Secrets exist.
-    pub secrets: BTreeSet<ExecutorId>,
+    /// The Secrets that have been created, with their owners.
+    secrets: BTreeMap<SecretId, Vec<(ExecutorId, Uid)>>,
     pub instance: Option<Instance>,
     pub outages: Outages,
     /// `None` in a run without evictions.
@@ -108,7 +109,7 @@ impl Simulation {
             },
             rng,
             pods: BTreeMap::new(),
-            secrets: BTreeSet::new(),
+            secrets: BTreeMap::new(),
             instance: None,
             outages: Outages::default(),
             evictions: None,
@@ -183,7 +184,7 @@ impl Simulation {
         instance.filter(|instance| instance.incarnation == incarnation)
     }
 
-    fn observe(&mut self, incarnation: u32, input: Input) {
+    fn observe(&mut self, incarnation: u32, input: impl Into<fleet::Event>) {
         let now = self.now;
         if let Some(instance) = self.instance(incarnation) {
             instance.observe(now, input);
@@ -280,7 +281,7 @@ impl Simulation {
     pub fn send(&mut self, incarnation: u32, message: Message) {
         let is_write = matches!(
             message,
-            Message::Write(..) | Message::Patch(_) | Message::Secret(_) | Message::Evict(..)
+            Message::Write(..) | Message::Patch(_) | Message::Secret(..) | Message::Evict(..)
         );
         let longest = match self.rng.u8(..10) {
             _ if is_write && self.now < self.outages.slow_writes => 25_000,
@@ -302,9 +303,11 @@ impl Simulation {
         let now = self.now;
         self.note("message", || format!("{incarnation} {message:?}"));
         match message {
-            Message::Write(action, why, request) => {
+            Message::Write(id, why, request) => {
                 let outcome = self.write(why, &request);
-                self.observe(incarnation, Input::Answered { action, outcome });
+                if let Some(id) = id {
+                    self.observe(incarnation, fleet::Event::Written(id, outcome));
+                }
             }
             Message::List(request, started) => {
                 let outcome = self.world.list_pods(FLEET, ListParams::default());
@@ -333,11 +336,9 @@ impl Simulation {
                     instance.on_patched(patch.executor);
                 }
             }
-            Message::Secret(attempt) => {
-                let outcome = self.create_secret(attempt.executor);
-                if let Some(instance) = self.instance(incarnation) {
-                    instance.on_secret(now, attempt, &outcome);
-                }
+            Message::Secret(id, secret, owners) => {
+                let outcome = self.create_secret(secret, owners);
+                self.observe(incarnation, fleet::Event::Written(id, outcome));
             }
             Message::Evict(id, pod, removal) => self.remove_evicted(id, *pod, removal),
             Message::Probe(request) => self.probe(incarnation, request),
@@ -394,7 +395,7 @@ impl Simulation {
         let metadata = &bound.expect("the pod exists").metadata;
         let template = labels::template_hash(&metadata.labels[labels::TEMPLATE]);
         let lacks_secret = metadata.annotations.contains_key(labels::TOKEN_DIGEST)
-            && !self.secrets.contains(&id_of(name));
+            && !self.has_secret(SecretId::of(id_of(name)));
         let pod = Pod::new(template.expect("a hash"), node, lacks_secret);
         self.pods.insert(id_of(name), pod);
     }
@@ -422,17 +423,30 @@ impl Simulation {
         }
     }
 
-    fn create_secret(&mut self, id: ExecutorId) -> Outcome {
+    /// The garbage collector deletes a Secret with its last owner.
+    fn has_secret(&self, id: SecretId) -> bool {
+        let mut owners = self.secrets.get(&id).into_iter().flatten();
+        owners.any(|(_, uid)| self.world.has_owner(&uid.to_string()))
+    }
+
+    fn create_secret(&mut self, id: SecretId, owners: Vec<(ExecutorId, Uid)>) -> Outcome {
         if self.now < self.outages.secrets {
             return Outcome::Refused(Refusal::Quota("the quota is full".into()));
         }
         if self.now < self.outages.failing_writes {
             return Outcome::Unclear(Failure::Server(500).into());
         }
-        if let Some(pod) = self.pods.get_mut(&id) {
-            pod.lacks_secret = false;
+        if self.has_secret(id) {
+            return Outcome::Exists(None);
         }
-        self.secrets.insert(id);
+        self.secrets.insert(id, owners);
+        if self.has_secret(id) {
+            let pods = self
+                .pods
+                .iter_mut()
+                .filter(|(it, _)| SecretId::of(**it) == id);
+            pods.for_each(|(_, pod)| pod.lacks_secret = false);
+        }
         Outcome::Done {
             revision: None,
             uid: None,

@@ -3,7 +3,7 @@
 use super::{Case, RunResult, RunSummary, Simplify, play, play_recorded};
 use crate::{
     engine::EngineBehavior,
-    test_case::{Cluster, Event, ExpectedViolation, Happening, ParseError, TestCase},
+    test_case::{Cluster, DriverPlace, Event, ExpectedViolation, Happening, ParseError, TestCase},
     timeline,
 };
 use evenkeel::core::{Span, Time};
@@ -63,6 +63,9 @@ impl Case for TestCase {
             Box::new(|case| case.cluster = Cluster::default()),
             Box::new(|case| case.engine = EngineBehavior::PROMPT),
             Box::new(|case| case.owner = false),
+            Box::new(|case| case.protections.secrets = false),
+            Box::new(|case| case.protections.annotations = false),
+            Box::new(|case| case.protections.driver = DriverPlace::Outside),
             Box::new(|case| case.config.jitter = false),
             Box::new(|case| case.config.seeing = default_config(case).seeing),
             Box::new(|case| case.config.growing = default_config(case).growing),

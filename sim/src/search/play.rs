@@ -290,7 +290,7 @@ fn setup(case: &TestCase, fleet: Name) -> Setup {
         let mut hashes: Vec<u64> = newest_first
             .into_iter()
             .map(|version| {
-                let template = template(version, spec, case.cluster.grace, spec.spot);
+                let template = template(version, spec, case, spec.spot);
                 templates.insert(group.clone(), template)
             })
             .collect();
@@ -301,7 +301,7 @@ fn setup(case: &TestCase, fleet: Name) -> Setup {
                 service.previous_template = service.previous_template.map(|_| hashes[0]);
             }
             for fallback in &mut group_config.fallbacks {
-                let any_node = template(0, spec, case.cluster.grace, false);
+                let any_node = template(0, spec, case, false);
                 fallback.template = templates.also(group.clone(), any_node);
             }
         }
@@ -334,6 +334,7 @@ fn setup(case: &TestCase, fleet: Name) -> Setup {
         versions,
         lease: case.lease,
         owner: case.owner,
+        protections: case.protections,
         world: WorldConfig {
             audit: 0,
             ..WorldConfig::default()
@@ -342,7 +343,8 @@ fn setup(case: &TestCase, fleet: Name) -> Setup {
     }
 }
 
-fn template(version: u32, spec: &GroupSpec, grace: u32, spot: bool) -> PodTemplate {
+fn template(version: u32, spec: &GroupSpec, case: &TestCase, spot: bool) -> PodTemplate {
+    let grace = case.cluster.grace;
     let memory = format!("{}Gi", TEMPLATE_MEMORY >> 30);
     let mut containers = vec![json!({
         "name": "main", "image": "worker:1",
@@ -361,8 +363,16 @@ fn template(version: u32, spec: &GroupSpec, grace: u32, spot: bool) -> PodTempla
             "nodeSelectorTerms": [{"matchExpressions": [not_on_demand]}],
         }}});
     }
-    PodTemplate::from_value(template)
-        .unwrap_or_else(|error| unreachable!("the built-in pod template is invalid: {error}"))
+    let parse = |template| {
+        PodTemplate::from_value(template)
+            .unwrap_or_else(|error| unreachable!("the built-in pod template is invalid: {error}"))
+    };
+    let ordinary = parse(template.clone());
+    template["spec"]["securityContext"] = json!({"runAsNonRoot": true});
+    match case.protections.restriction {
+        true => ordinary.with_restricted_variant(&parse(template)),
+        false => ordinary,
+    }
 }
 
 /// Returns the memory of each node. Executors keep a larger size after the faults have ended (MORE),

@@ -251,7 +251,7 @@ impl Simulation {
         let process = self.processes.last()?;
         Some(ConvergedFleet {
             process: process.serial,
-            controller: &process.controller,
+            controller: process.controller(),
             broken_groups: &self.broken_groups,
             stable_for,
             is_quiet,
@@ -268,6 +268,9 @@ impl Simulation {
             checker.check_converged(now, &converged);
         }
         self.checker = Some(checker);
+        if is_quiet {
+            self.check_protections_at_rest();
+        }
     }
 
     /// Returns the first invariant violation, if any.

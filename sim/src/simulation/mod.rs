@@ -1,15 +1,17 @@
 //! One simulation run: a discrete-event loop that drives controllers, an engine and the fake
 //! cluster in virtual time.
 //!
-//! `process` models a controller process, `network` the requests between it and the cluster, and
-//! `watches` its lists and watches. `inject` applies the events of a test case, and `heal` ends the
-//! faults and waits for convergence.
+//! `process` models a driver's process, and `steps` runs its state machine. `network` has the requests
+//! between it and the cluster, `watches` its lists and watches, and `protections` its other objects.
+//! `inject` applies the events of a test case, and `heal` ends the faults and waits for convergence.
 
 mod heal;
 mod inject;
 mod network;
 mod process;
+mod protections;
 mod shutdown;
+mod steps;
 mod watches;
 
 use crate::{
@@ -17,8 +19,8 @@ use crate::{
     cluster_fault::{ClusterFault, Injector},
     engine::{Engine, EngineContext},
     invariants::{Checker, Fact},
-    recorder::{Recorder, Step},
-    test_case::{Event, PodFault},
+    recorder::Recorder,
+    test_case::{Event, PodFault, Protections},
 };
 use evenkeel::{
     api::{
@@ -26,19 +28,18 @@ use evenkeel::{
         view::pod_view,
     },
     core::{
-        Config, Controller, ExecutorId, Group, Name, Output, Span, Time,
+        Config, Controller, ExecutorId, Group, Name, Span, Time,
         input::{ContainerView, DesiredChange, DesiredGroup, Phase, Shutdown},
         observed::{Input, PodView},
-        output::Notice,
     },
     fake::{Exit, World, WorldConfig},
     template::Templates,
 };
-use evenkeel_runtime::RequestMaker;
 pub use heal::FleetSummary;
 use inject::FaultTimer;
 use network::{Network, ScheduledEvent};
 use process::Process;
+use protections::{OwnerHistory, SecretHistory};
 use siphasher::sip128::{Hasher128, SipHasher13};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -63,17 +64,19 @@ pub struct Setup {
     pub lease: bool,
     /// Whether the pods have an owner (LIVE-3).
     pub owner: bool,
+    /// The protections that the fleet uses.
+    pub protections: Protections,
     /// Config of the fake cluster, including its fault profile and seed.
     pub world: WorldConfig,
 }
 
-/// More inputs than this at a single instant indicate a livelock.
-const MAX_INPUTS_PER_INSTANT: u64 = 100_000;
-
 /// A simulation run in progress.
 pub struct Simulation {
     setup: Setup,
-    requests: RequestMaker,
+    /// The owner that the engine has chosen.
+    owner: Option<OwnerReference>,
+    owner_history: OwnerHistory,
+    secret_history: SecretHistory,
     world: World,
     injector: Injector,
     /// The running controller processes. The engine is connected to the last one.
@@ -105,8 +108,8 @@ pub struct Simulation {
     required_memory: Option<(u64, Time)>,
     /// A pending crash of the newest process, which one of its writes will trigger.
     crash_trigger: Option<inject::CrashTrigger>,
-    /// Time of the last input, and the number of inputs at that instant.
-    inputs_at_instant: (Time, u64),
+    /// Time of the last event, and the number of events at that instant.
+    events_at_instant: (Time, u64),
     checker: Option<Checker>,
     coverage: Option<crate::coverage::Coverage>,
     recorder: Option<Recorder>,
@@ -142,14 +145,9 @@ impl Simulation {
     ) -> Self {
         let world = World::new(setup.world.clone());
         let mut simulation = Self {
-            requests: RequestMaker {
-                fleet: setup.fleet.clone(),
-                config: setup.config.clone(),
-                templates: setup.templates.clone(),
-                claim_paths: BTreeMap::new(),
-                owner: None,
-                url: None,
-            },
+            owner: None,
+            owner_history: OwnerHistory::default(),
+            secret_history: SecretHistory::default(),
             desired: DesiredState {
                 groups: setup.wishes.clone(),
                 ..DesiredState::default()
@@ -173,7 +171,7 @@ impl Simulation {
             short_lifetime: None,
             required_memory: None,
             crash_trigger: None,
-            inputs_at_instant: (Time(0), 0),
+            events_at_instant: (Time(0), 0),
             checker,
             coverage,
             recorder,
@@ -208,7 +206,7 @@ impl Simulation {
     /// next start.
     #[must_use]
     pub fn controller(&self) -> Option<&Controller> {
-        self.processes.last().map(|process| &process.controller)
+        self.processes.last().map(|process| process.controller())
     }
 
     /// Returns the invariant checker, if there is one.
@@ -356,6 +354,7 @@ impl Simulation {
     fn sync_pod_changes(&mut self) {
         while self.dispatched_revision != self.world.revision() {
             self.dispatch_pod_changes();
+            self.check_anchor();
         }
     }
 
@@ -370,6 +369,9 @@ impl Simulation {
                 continue;
             };
             let executor = executor_of(&fleet, &view);
+            if self.setup.protections.lifetime && !gone {
+                self.on_owners_changed(&pod);
+            }
             self.observe(&Fact::PodChanged {
                 executor,
                 view: &view,
@@ -432,10 +434,10 @@ impl Simulation {
                 chance: &mut self.rng,
                 wanted: &self.desired.groups,
                 driver: driver.map(|process| process.serial),
-                leads: driver.is_some_and(|process| process.controller.snapshot().is_acting()),
+                leads: driver.is_some_and(|process| process.controller().snapshot().is_acting()),
                 controller: driver
                     .filter(|process| process.paused_until.is_none())
-                    .map(|process| &process.controller),
+                    .map(|process| process.controller()),
                 violation: &mut violation,
                 inputs: &mut inputs,
                 exits: &mut exits,
@@ -478,128 +480,15 @@ impl Simulation {
             .position(|process| process.serial == serial)
     }
 
-    /// Delivers an input to a controller, or buffers it if the process is paused.
-    fn handle(&mut self, serial: u32, input: Input) {
-        let Some(index) = self.process_index(serial) else {
-            return;
-        };
-        let now = self.world.now();
-        let process = &mut self.processes[index];
-        if process.paused_until.is_some() {
-            process.buffered_inputs.push(input);
-            return;
-        }
-        let at = process.local_time(now);
-        let wake_due = process.wakes_at().is_some_and(|wake| wake <= now);
-        self.report.inputs += 1;
-        self.detect_livelock(now);
-        let process = &mut self.processes[index];
+    fn process(&self, serial: u32) -> Option<&Process> {
+        self.processes
+            .iter()
+            .find(|process| process.serial == serial)
+    }
+
+    fn violate(&mut self, invariant: &'static str, message: impl Into<String>) {
         if let Some(checker) = &mut self.checker {
-            checker.before_input(serial, &process.controller, at, &input);
-            checker.observe(
-                now,
-                &Fact::Input {
-                    process: serial,
-                    at,
-                    input: &input,
-                    wake_due,
-                },
-            );
-        }
-        if let Some(coverage) = &mut self.coverage {
-            let is_stale = self
-                .checker
-                .as_ref()
-                .is_some_and(|checker| checker.is_stale(serial, &input));
-            coverage.on_input(now, &input, is_stale);
-        }
-        (serial, at).hash(&mut self.hasher);
-        input.hash(&mut self.hasher);
-        let recorded_input = self.recorder.is_some().then(|| input.clone());
-        process.handle(at, input);
-        let mut outputs = Vec::new();
-        while let Some(output) = process.controller.poll() {
-            output.hash(&mut self.hasher);
-            outputs.push(output);
-        }
-        if let (Some(recorder), Some(input)) = (&mut self.recorder, recorded_input) {
-            recorder.record_step(Step {
-                process: serial,
-                world: now,
-                step: evenkeel::core::flight::Entry::new(at, input, outputs.clone()),
-            });
-        }
-        let exits = outputs.contains(&Output::Finished);
-        for output in outputs {
-            self.dispatch_output(serial, at, output);
-        }
-        let index = self.process_index(serial);
-        if let (Some(checker), Some(index)) = (&mut self.checker, index) {
-            checker.observe(
-                now,
-                &Fact::InputHandled {
-                    process: serial,
-                    controller: &self.processes[index].controller,
-                },
-            );
-        }
-        if exits && !self.is_newest(serial) {
-            self.exit(serial);
-        }
-    }
-
-    /// Counts the inputs at the current instant, and reports a livelock if they exceed
-    /// [`MAX_INPUTS_PER_INSTANT`].
-    fn detect_livelock(&mut self, now: Time) {
-        if self.inputs_at_instant.0 == now {
-            self.inputs_at_instant.1 += 1;
-        } else {
-            self.inputs_at_instant = (now, 0);
-        }
-        if self.inputs_at_instant.1 > MAX_INPUTS_PER_INSTANT
-            && let Some(checker) = &mut self.checker
-        {
-            let message =
-                format!("livelock: more than {MAX_INPUTS_PER_INSTANT} inputs at the same instant");
-            checker.report_violation(now, "S6", message);
-        }
-    }
-
-    fn dispatch_output(&mut self, serial: u32, at: Time, output: Output) {
-        self.observe(&Fact::Output {
-            process: serial,
-            at,
-            output: &output,
-        });
-        let now = self.world.now();
-        if let Some(coverage) = &mut self.coverage {
-            coverage.on_output(now, &output);
-        }
-        match output {
-            Output::Execute {
-                id,
-                not_after,
-                action,
-                why: rule,
-            } => self.send_write(serial, at, id, not_after, action, rule),
-            Output::List {
-                request,
-                all,
-                claims,
-            } => self.begin_list(serial, at, request, all, claims),
-            Output::Watch { request, from } => self.begin_watch(serial, request, from),
-            Output::Close { request } => self.close_request(serial, request),
-            Output::Lease(request) => self.begin_lease(serial, request),
-            Output::Notice(notice) => self.notice(serial, &notice),
-            Output::Status(status) => {
-                if self.is_newest(serial) {
-                    self.call_engine(|engine, ctx| engine.status(&status, ctx));
-                }
-            }
-            Output::Finished => {
-                self.check_handover(serial);
-                self.report.finished |= self.is_newest(serial);
-            }
+            checker.report_violation(self.world.now(), invariant, message.into());
         }
     }
 
@@ -607,17 +496,6 @@ impl Simulation {
         self.processes
             .last()
             .is_some_and(|process| process.serial == serial)
-    }
-
-    fn notice(&mut self, serial: u32, notice: &Notice) {
-        if let Notice::Lost { cause, .. } = notice {
-            *self.report.lost.entry(cause.name()).or_default() += 1;
-        }
-        if self.is_newest(serial) {
-            self.call_engine(|engine, ctx| engine.told(notice, ctx));
-        } else {
-            self.call_engine(|engine, ctx| engine.overheard(serial, notice, ctx));
-        }
     }
 
     /// Updates the engine's desired state, and sends the change to the current controller.
@@ -644,12 +522,15 @@ impl Simulation {
         self.owners += 1;
         let uid = format!("driver-{}", self.owners);
         self.world.add_owner(&uid);
-        self.requests.owner = Some(OwnerReference {
+        self.owner = Some(OwnerReference {
             api_version: "v1".into(),
             kind: "Pod".into(),
             name: "driver".into(),
             uid,
         });
+        for serial in Vec::from_iter(self.processes.iter().map(|it| it.serial)) {
+            self.handle_event(serial, evenkeel::core::fleet::Event::Policy(self.policy()));
+        }
     }
 
     /// Injects a fault or another test case event at the current time.

@@ -1,18 +1,20 @@
 //! Simulates the requests and responses between a controller process and the API server, including
 //! their faults.
 
-use super::{Simulation, inject::CrashPoint};
+use super::{Simulation, inject::CrashPoint, protections::OwnerCall};
 use crate::{
     invariants::Fact,
     test_case::{RequestFault, Verb},
 };
 use evenkeel::{
     core::{
-        ActionId, RequestId, Revision, Span, Time,
+        RequestId, Revision, Span, Time,
+        fleet::{CommandId, Event, Write},
         input::Failure,
         observed::{Input, Outcome, Refusal},
         output::{Action, LeaseOperation, Why},
     },
+    fake::{Admission, Subject},
     port::{Lease, LeaseError, LeaseRequest, ListParams, Request},
 };
 use evenkeel_runtime::{LeaseStep, always_ours};
@@ -76,8 +78,10 @@ pub(super) enum ScheduledEvent {
         process: u32,
         response: Result<Option<Lease>, LeaseError>,
     },
-    /// An input reaches a controller.
-    Input { process: u32, input: Box<Input> },
+    /// A request for the executors' owner reaches the API server.
+    Owner(Box<OwnerCall>),
+    /// An event reaches a process.
+    Event { process: u32, event: Box<Event> },
     /// An input from the engine reaches the controller that is current at that time.
     EngineInput(Box<Input>),
     /// An engine timer fires.
@@ -91,11 +95,12 @@ pub(super) enum ScheduledEvent {
 }
 
 /// A write request on its way to the API server.
+#[derive(Clone)]
 pub(super) struct InFlightWrite {
     pub process: u32,
-    pub id: ActionId,
-    pub action: Action,
-    pub rule: Why,
+    pub id: CommandId,
+    /// The controller's action and its rule, unless the write serves a protection.
+    pub action: Option<(Action, Why)>,
     pub request: Request,
     pub fault: Option<RequestFault>,
     /// Whether the sender gets a timeout instead of this write's response. Also set for duplicates,
@@ -113,6 +118,7 @@ impl ScheduledEvent {
         match self {
             // A write that was already sent arrives even if its sender is dead.
             Self::Write(_)
+            | Self::Owner(_)
             | Self::EngineInput(_)
             | Self::Timer(_)
             | Self::Start { .. }
@@ -123,7 +129,7 @@ impl ScheduledEvent {
             Self::List { process, .. }
             | Self::Watch { process, .. }
             | Self::LeaseResponse { process, .. }
-            | Self::Input { process, .. }
+            | Self::Event { process, .. }
             | Self::Resume(process) => *process != dead,
         }
     }
@@ -171,89 +177,91 @@ impl Simulation {
 
     /// Schedules the delivery of a response to a process, after the network latency.
     pub(super) fn reply(&mut self, process: u32, input: Input) {
-        let (_, response_delay) = self.world.latency();
-        let at = self.world.now().after(response_delay);
-        let input = Box::new(input);
-        self.schedule(at, ScheduledEvent::Input { process, input });
+        self.reply_with(process, input.into());
     }
 
-    /// Sends the API request for an action, as the runtime would.
-    pub(super) fn send_write(
-        &mut self,
-        process: u32,
-        at: Time,
-        id: ActionId,
-        not_after: Time,
-        action: Action,
-        rule: Why,
-    ) {
-        let now = self.world.now();
-        let mut processes = self.processes.iter().rev();
-        let sender = processes.find(|candidate| candidate.serial == process);
-        let request = match sender {
-            Some(process) => self.requests.decided(&action, &process.controller),
-            None => self.requests.request(&action),
-        };
-        let request = match request {
-            Ok(_) if at > not_after => Err(Refusal::TooLate),
-            request => request,
-        };
-        let request = match request {
-            Ok(request) => request,
-            Err(refusal) => {
-                let outcome = Outcome::Refused(refusal);
-                return self.reply(
-                    process,
-                    Input::Answered {
-                        action: id,
-                        outcome,
-                    },
-                );
+    pub(super) fn reply_with(&mut self, process: u32, event: Event) {
+        let (_, response_delay) = self.world.latency();
+        let (at, event) = (self.world.now().after(response_delay), Box::new(event));
+        self.schedule(at, ScheduledEvent::Event { process, event });
+    }
+
+    /// Returns the time that admission control adds to a create or an update.
+    pub(super) fn admission_delay(&self, subject: Option<Subject>) -> Span {
+        match subject.and_then(|it| self.world.admission(it)) {
+            Some(Admission::Slow(delay)) => delay,
+            _ => Span(0),
+        }
+    }
+
+    /// Builds and sends the request for a write of the process at `index`.
+    pub(super) fn send_write(&mut self, index: usize, at: Time, id: CommandId, write: Write) {
+        let (now, sender) = (self.world.now(), &self.processes[index]);
+        let (process, owner) = (
+            sender.serial,
+            sender.requests.owner.as_ref().map(|it| it.uid.clone()),
+        );
+        let context = (sender.controller(), &sender.credentials);
+        let request = sender.requests.for_write(&write, context, |_, _, extras| {
+            extras.protect_from_autoscalers = self.setup.protections.annotations;
+            Ok(())
+        });
+        let refuse = |refusal| Event::Written(id, Outcome::Refused(refusal));
+        let (request, action) = match (request, write) {
+            (Err(refusal), _) => return self.reply_with(process, refuse(refusal)),
+            (_, Write::Action(write)) if at > write.not_after => {
+                return self.reply_with(process, refuse(Refusal::TooLate));
             }
+            (Ok(request), Write::Action(write)) => {
+                let action = write.id;
+                self.observe(&Fact::RequestSent {
+                    process,
+                    at,
+                    action,
+                });
+                (request, Some((write.action, write.why)))
+            }
+            (Ok(request), _) => (request, None),
         };
-        self.observe(&Fact::RequestSent {
-            process,
-            at,
-            action: id,
-        });
-        let fault = self.next_fault(match action {
-            Action::Create { .. } => Verb::Create,
-            Action::Delete { .. } => Verb::Delete,
-            Action::MarkFinished { .. } | Action::Resize { .. } => Verb::Patch,
-            Action::CreateClaim { .. } | Action::DeleteClaim { .. } => Verb::Claim,
-        });
-        if fault == Some(RequestFault::NotSent) || self.is_network_down() {
-            let outcome = Outcome::Refused(Refusal::NotSent(Failure::Unreachable.into()));
-            return self.reply(
+        let (verb, subject) = match request {
+            Request::Create { .. } => (Verb::Create, Some(Subject::Pods)),
+            Request::CreateSecret { .. } => (Verb::Claim, Some(Subject::Secrets)),
+            Request::CreateClaim { .. } | Request::DeleteClaim { .. } => (Verb::Claim, None),
+            Request::Delete { .. } => (Verb::Delete, None),
+            _ => (Verb::Patch, Some(Subject::Pods)),
+        };
+        let fault = self.next_fault(verb);
+        let is_unsent = fault == Some(RequestFault::NotSent) || self.is_network_down();
+        if verb == Verb::Delete && action.is_none() && (fault.is_some() || is_unsent) {
+            self.processes[index].history.excuse_adoption();
+        }
+        if is_unsent {
+            return self.reply_with(
                 process,
-                Input::Answered {
-                    action: id,
-                    outcome,
-                },
+                refuse(Refusal::NotSent(Failure::Unreachable.into())),
             );
         }
-        let (request_delay, _) = self.delays(fault);
+        let request_delay = Span(self.delays(fault).0.0 + self.admission_delay(subject).0);
         // The runtime always reports an outcome by the request timeout, even if that outcome is
         // `Unclear`.
         let timeout = self.setup.config.growing.request_timeout;
         let timed_out = request_delay >= timeout;
         if timed_out {
-            let input = Box::new(Input::Answered {
-                action: id,
-                outcome: Outcome::Unclear(Failure::TimedOut.into()),
-            });
-            self.schedule(now.after(timeout), ScheduledEvent::Input { process, input });
+            let event = Box::new(Event::Written(
+                id,
+                Outcome::Unclear(Failure::TimedOut.into()),
+            ));
+            self.schedule(now.after(timeout), ScheduledEvent::Event { process, event });
         }
         let write = InFlightWrite {
             process,
             id,
             action,
-            rule,
             request,
             fault,
             timed_out,
             is_duplicate: false,
-            owner: self.requests.owner.as_ref().map(|owner| owner.uid.clone()),
+            owner,
         };
         self.schedule(
             now.after(request_delay),
@@ -279,11 +287,7 @@ impl Simulation {
             return self.crash_on_write();
         }
         if !write.timed_out {
-            let input = Input::Answered {
-                action: write.id,
-                outcome,
-            };
-            self.reply(write.process, input);
+            self.reply_with(write.process, Event::Written(write.id, outcome));
         }
     }
 
@@ -292,8 +296,8 @@ impl Simulation {
     fn apply_with_fault(&mut self, write: &InFlightWrite) -> Outcome {
         let refused = |refusal| Outcome::Refused(refusal);
         let is_create = matches!(
-            write.action,
-            Action::Create { .. } | Action::CreateClaim { .. }
+            write.request,
+            Request::Create { .. } | Request::CreateClaim { .. }
         );
         if is_create
             && self
@@ -323,15 +327,10 @@ impl Simulation {
             }
             Some(RequestFault::Twice(delay)) if !write.is_duplicate => {
                 let duplicate = InFlightWrite {
-                    process: write.process,
-                    id: write.id,
-                    action: write.action.clone(),
-                    rule: write.rule,
-                    request: write.request.clone(),
                     fault: None,
                     timed_out: true,
                     is_duplicate: true,
-                    owner: write.owner.clone(),
+                    ..write.clone()
                 };
                 let at = self.world.now().after(delay);
                 self.schedule(at, ScheduledEvent::Write(Box::new(duplicate)));
@@ -344,39 +343,57 @@ impl Simulation {
     /// Executes a write against the fake cluster, and returns its actual outcome.
     fn apply_write(&mut self, write: &InFlightWrite) -> Outcome {
         let fleet = self.setup.fleet.clone();
-        let outcome = self.world.submit(&fleet, &write.request);
-        if matches!(outcome, Outcome::Done { .. }) {
-            *self
-                .report
-                .effects
-                .entry(crate::invariants::executor::verb(&write.action))
-                .or_default() += 1;
-            self.observe_created(write);
-        }
-        self.observe(&Fact::RequestArrived {
-            process: write.process,
-            action: &write.action,
-            rule: write.rule,
-            outcome: &outcome,
-            late: write.is_duplicate || write.timed_out,
-        });
-        if let (Action::Delete { executor, .. }, Outcome::Done { .. }) = (&write.action, &outcome) {
-            self.call_engine(|engine, ctx| engine.deleted(*executor, write.rule, ctx));
+        let outcome = match &write.request {
+            Request::CreateSecret { name, owners, .. } => self.create_secret(name, owners),
+            request => self.world.submit(&fleet, request),
+        };
+        match (&write.action, &write.request, &outcome) {
+            (Some((action, rule)), ..) => self.observe_action(write, (action, *rule), &outcome),
+            (None, Request::Delete { .. }, Outcome::Refused(_) | Outcome::Unclear(_)) => {
+                if let Some(index) = self.process_index(write.process) {
+                    self.processes[index].history.excuse_adoption();
+                }
+            }
+            _ => {}
         }
         self.sync_pod_changes();
         outcome
     }
 
+    fn observe_action(
+        &mut self,
+        write: &InFlightWrite,
+        (action, rule): (&Action, Why),
+        outcome: &Outcome,
+    ) {
+        if matches!(outcome, Outcome::Done { .. }) {
+            let verb = crate::invariants::executor::verb(action);
+            *self.report.effects.entry(verb).or_default() += 1;
+            self.observe_created(write, action);
+        }
+        self.observe(&Fact::RequestArrived {
+            process: write.process,
+            action,
+            rule,
+            outcome,
+            late: write.is_duplicate || write.timed_out,
+        });
+        if let (Action::Delete { executor, .. }, Outcome::Done { .. }) = (action, outcome) {
+            self.call_engine(|engine, ctx| engine.deleted(*executor, rule, ctx));
+        }
+    }
+
     /// If the write created a pod, reports that pod to the checker.
-    fn observe_created(&mut self, write: &InFlightWrite) {
-        let Request::Create { name, manifest: _ } = &write.request else {
+    fn observe_created(&mut self, write: &InFlightWrite, action: &Action) {
+        let Request::Create { name, manifest } = &write.request else {
             return;
         };
+        self.await_secret(write.process, name, manifest);
         if let (Some(checker), Some(pod)) = (&mut self.checker, self.world.pod(name)) {
             checker.observe(
                 self.world.now(),
                 &Fact::ObjectCreated {
-                    action: &write.action,
+                    action,
                     metadata: &pod.metadata,
                     owner: write.owner.as_deref(),
                 },
@@ -393,6 +410,7 @@ impl Simulation {
         }
         let now = self.world.now();
         let process = &mut self.processes[index];
+        process.history.has_given_up = request == LeaseOperation::GiveUp;
         let (local, wall) = (process.local_time(now), process.wall_time(now));
         let step = process.keeper.begin(local, wall, request);
         self.lease_step(serial, step);
@@ -400,12 +418,12 @@ impl Simulation {
 
     fn lease_step(&mut self, process: u32, step: LeaseStep) {
         match step {
-            LeaseStep::Say(result) => {
+            LeaseStep::Done(result) => {
                 if let Some(index) = self.process_index(process) {
                     self.reply(process, self.processes[index].keeper.to_input(result));
                 }
             }
-            LeaseStep::Ask(request) => {
+            LeaseStep::Send(request) => {
                 let fault = self.next_fault(Verb::Lease);
                 let (request_delay, _) = self.delays(fault);
                 let at = self.world.now().after(request_delay);
@@ -428,21 +446,11 @@ impl Simulation {
         fault: Option<RequestFault>,
     ) {
         let fleet = self.setup.fleet.clone();
-        let is_applied = !matches!(
-            fault,
-            Some(
-                RequestFault::RequestLost
-                    | RequestFault::NotSent
-                    | RequestFault::ServerError(_)
-                    | RequestFault::Throttled(_)
-                    | RequestFault::Unauthorized
-                    | RequestFault::Forbidden
-            )
-        );
         let is_down = self.is_network_down();
-        let actual = (is_applied && !is_down).then(|| self.world.lease(&fleet, request));
+        let actual = (is_applied(fault) && !is_down).then(|| self.world.lease(&fleet, request));
         if !matches!(request, LeaseRequest::Get) && matches!(actual, Some(Ok(_))) {
             self.lease_writes.insert(Some(process), self.world.now());
+            self.on_lease_written(process);
         }
         let response = match (failure_for(fault), actual) {
             (None, Some(response)) => response,
@@ -474,7 +482,8 @@ impl Simulation {
 
     pub(super) fn dispatch_event(&mut self, event: ScheduledEvent) {
         match event {
-            ScheduledEvent::Input { process, input } => self.handle(process, *input),
+            ScheduledEvent::Event { process, event } => self.handle_event(process, *event),
+            ScheduledEvent::Owner(call) => self.deliver_owner_request(&call),
             ScheduledEvent::EngineInput(input) => self.deliver_engine_input(*input),
             ScheduledEvent::Timer(token) => {
                 self.call_engine(|engine, ctx| engine.timer(token, ctx))
@@ -519,6 +528,21 @@ impl Simulation {
             }
         }
     }
+}
+
+/// Returns whether a request for a Lease or a Job takes effect in spite of `fault`.
+pub(super) fn is_applied(fault: Option<RequestFault>) -> bool {
+    !matches!(
+        fault,
+        Some(
+            RequestFault::RequestLost
+                | RequestFault::NotSent
+                | RequestFault::ServerError(_)
+                | RequestFault::Throttled(_)
+                | RequestFault::Unauthorized
+                | RequestFault::Forbidden
+        )
+    )
 }
 
 /// Returns the error that `fault` causes for a list, watch or lease request, or `None` if the

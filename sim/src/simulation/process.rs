@@ -1,11 +1,15 @@
 //! A simulated controller process: its clock, lease and watches, and how it starts, pauses and
 //! dies.
 
-use super::{Simulation, network::ScheduledEvent};
+use super::{Simulation, network::ScheduledEvent, protections::DriverHistory};
 use crate::invariants::Fact;
 use evenkeel::{
     core::{
         Controller, RequestId, Span, Time,
+        fleet::{
+            Event, FleetController, LifetimePolicy, OwnerChoice, OwnerReference, OwnerSupport,
+            Settings,
+        },
         input::DesiredChange,
         observed::{Input, WatchEvent},
     },
@@ -13,15 +17,26 @@ use evenkeel::{
     port::{Lease, LeaseError},
     runtime::Identity,
 };
-use evenkeel_runtime::LeaseKeeper;
+use evenkeel_api::stored::is_ownerless;
+use evenkeel_runtime::{Credentials, LeaseKeeper, RequestMaker};
 use jiff::Timestamp;
 use std::collections::{BTreeMap, VecDeque};
+
+/// How long a supervisor waits before it restarts a driver that has failed.
+pub(super) const RESTART_DELAY: Span = Span::seconds(60);
 
 /// A running controller process.
 pub(super) struct Process {
     /// Number of the process, starting at 1.
     pub serial: u32,
-    pub controller: Controller,
+    pub fleet: FleetController,
+    pub requests: RequestMaker,
+    pub credentials: Credentials,
+    /// The pod that the process runs in, unless it runs outside the cluster.
+    pub pod: OwnerReference,
+    /// Whether the cluster has shown the process a pod without an owner.
+    pub sees_ownerless: bool,
+    pub history: DriverHistory,
     /// Cached simulation time of the controller's next wake-up. It only changes on inputs, and is
     /// read far more often.
     wake: Option<Time>,
@@ -31,8 +46,8 @@ pub(super) struct Process {
     pub watches: BTreeMap<RequestId, OpenWatch>,
     /// Time until which the process is paused, if it is.
     pub paused_until: Option<Time>,
-    /// Inputs that arrived while the process was paused.
-    pub buffered_inputs: Vec<Input>,
+    /// Events that arrived while the process was paused.
+    pub buffered_events: Vec<Event>,
     /// A lease response that arrived while the process was paused.
     pub buffered_lease_response: Option<Result<Option<Lease>, LeaseError>>,
     /// Offset of the process's wall clock from the true time.
@@ -67,10 +82,17 @@ impl Process {
         self.wake.filter(|_| self.paused_until.is_none())
     }
 
-    /// Passes an input to the controller. `at` is a time on the local clock.
-    pub fn handle(&mut self, at: Time, input: Input) {
-        self.controller.observe(at, input);
-        self.wake = wake_time(&self.controller, self.started);
+    pub fn controller(&self) -> &Controller {
+        self.fleet.controller()
+    }
+
+    pub fn update_wake(&mut self) {
+        let wake = self.fleet.wake_at().filter(|at| *at != Time::NEVER);
+        self.wake = wake.map(|at| self.started.after(Span(at.0)));
+    }
+
+    pub fn take_ownerless(&mut self) -> bool {
+        self.fleet.has_owner() && std::mem::take(&mut self.sees_ownerless)
     }
 
     /// Returns the time on the process's wall clock, including any injected offset.
@@ -90,25 +112,61 @@ impl Simulation {
         if in_new_pod {
             self.network.driver_pods += 1;
         }
-        let pod = format!("driver-{}", self.network.driver_pods);
-        let now = self.world.now();
-        let controller = Controller::new(self.setup.config.clone(), self.setup.fleet.clone());
-        let process = Process {
+        let (now, pod) = (self.world.now(), driver_pod(self.network.driver_pods));
+        let (setup, protections) = (&self.setup, self.setup.protections);
+        let settings = Settings {
+            owners: match protections.lifetime {
+                true => OwnerSupport::Timers {
+                    has_lease_object: true,
+                },
+                false => OwnerSupport::None,
+            },
+            policy: self.policy(),
+            has_secrets: protections.secrets,
+            has_annotations: protections.annotations,
+        };
+        let mut credentials = Credentials::default();
+        (credentials.has_secrets, credentials.shared) =
+            (true, protections.secrets.then(String::new));
+        self.world.add_owner(&pod.uid);
+        let mut process = Process {
             serial,
-            wake: wake_time(&controller, now),
-            controller,
+            fleet: FleetController::new(setup.config.clone(), setup.fleet.clone(), settings),
+            requests: RequestMaker {
+                fleet: setup.fleet.clone(),
+                config: setup.config.clone(),
+                templates: setup.templates.clone(),
+                claim_paths: BTreeMap::new(),
+                owner: self.owner.clone(),
+                url: None,
+            },
+            credentials,
+            sees_ownerless: protections.lifetime
+                && self.world.pods().any(|it| is_ownerless(&it.metadata)),
+            history: match protections.lifetime {
+                true => DriverHistory::new(&self.world),
+                false => DriverHistory::default(),
+            },
+            wake: None,
             started: now,
             keeper: LeaseKeeper::new(
-                Identity::synthetic(&pod, serial),
+                Identity::synthetic(&pod.name, serial),
                 self.setup.config.living.lease_duration,
             ),
             watches: BTreeMap::new(),
             paused_until: None,
-            buffered_inputs: Vec::new(),
+            buffered_events: Vec::new(),
             buffered_lease_response: None,
             wall_offset_ms: 0,
             last_list_incarnation: None,
+            pod,
         };
+        if protections.shutdown_limit {
+            process
+                .fleet
+                .observe(Time(0), Event::LimitShutdown(Span::AUTO));
+        }
+        process.update_wake();
         self.processes.push(process);
         self.report.controllers += 1;
         if let Some(recorder) = &mut self.recorder {
@@ -116,6 +174,16 @@ impl Simulation {
         }
         self.observe(&Fact::ProcessStarted { process: serial });
         self.connect_engine(serial);
+    }
+
+    pub(super) fn policy(&self) -> LifetimePolicy {
+        LifetimePolicy {
+            owner: match self.owner.is_none() && self.setup.protections.lifetime {
+                true => OwnerChoice::Default,
+                false => OwnerChoice::Explicit(self.owner.clone()),
+            },
+            ..LifetimePolicy::default()
+        }
     }
 
     /// Kills the process that the engine is connected to. Requests that it has already sent stay in
@@ -130,13 +198,16 @@ impl Simulation {
         }
     }
 
-    /// Removes a process that has finished while a newer one keeps running.
+    /// Removes a process that has failed, or has finished while a newer one keeps running.
     pub(super) fn exit(&mut self, serial: u32) {
         let index = self
             .processes
             .iter()
             .position(|process| process.serial == serial);
         if let Some(index) = index {
+            if index + 1 == self.processes.len() {
+                return self.kill_newest();
+            }
             let process = self.processes.remove(index);
             self.clean_up_process(&process);
         }
@@ -209,8 +280,9 @@ impl Simulation {
         }
         process.paused_until = None;
         let lease = process.buffered_lease_response.take();
-        for input in std::mem::take(&mut process.buffered_inputs) {
-            self.handle(serial, input);
+        process.history.resumed_at = now;
+        for event in std::mem::take(&mut process.buffered_events) {
+            self.handle_event(serial, event);
         }
         if let Some(response) = lease {
             self.on_lease_response(serial, response);
@@ -218,8 +290,12 @@ impl Simulation {
     }
 }
 
-/// Returns the controller's next wake-up in simulation time.
-fn wake_time(controller: &Controller, started: Time) -> Option<Time> {
-    let (at, _) = controller.wake_at()?;
-    (at != Time::NEVER).then(|| started.after(Span(at.0)))
+/// Returns the driver's pod with this number.
+pub(super) fn driver_pod(number: u32) -> OwnerReference {
+    OwnerReference {
+        api_version: "v1".to_owned(),
+        kind: "Pod".to_owned(),
+        name: format!("driver-{number}"),
+        uid: format!("driver-pod-{number}"),
+    }
 }

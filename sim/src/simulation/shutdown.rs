@@ -13,7 +13,7 @@ impl Simulation {
         };
         let (process, now) = (&self.processes[index], self.world.now());
         let model = checker.ground_truth().processes.get(&serial);
-        if process.controller.desired().shutdown == Some(Shutdown::Leave)
+        if process.controller().desired().shutdown == Some(Shutdown::Leave)
             || model.is_some_and(|model| model.removed_lease)
         {
             return;
@@ -44,6 +44,9 @@ impl Simulation {
         let now = self.world.now().after(Span::seconds(60));
         self.world.advance(now);
         self.sync_pod_changes();
+        if shutdown == Shutdown::Leave {
+            self.check_left_executors();
+        }
         let leftover = self.find_leftover();
         // `check_handover` has judged a controller that finished without removing the lease.
         let mut models = self

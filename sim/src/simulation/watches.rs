@@ -9,6 +9,7 @@ use crate::test_case::{RequestFault, Verb};
 use evenkeel::{
     core::{
         Name, RequestId, Revision, Span, Time,
+        fleet::Event,
         input::Failure,
         observed::{Input, WatchEnd, WatchEvent},
     },
@@ -70,8 +71,11 @@ impl Simulation {
             return;
         };
         let state = &mut self.processes[index];
-        let incarnation = Some(state.controller.snapshot().incarnation());
-        let is_first = state.last_list_incarnation != incarnation;
+        let incarnation = Some(state.controller().snapshot().incarnation());
+        // A list is repeated if the owner of its pods is gone, and the controller gets only the last.
+        let is_repeated =
+            self.setup.protections.lifetime && !state.controller().snapshot().is_acting();
+        let is_first = state.last_list_incarnation != incarnation || is_repeated;
         if outcome.is_ok() {
             state.last_list_incarnation = incarnation;
         }
@@ -266,13 +270,13 @@ impl Simulation {
         if let Some(key) = merged
             && matches!(
                 self.event_queue.get(&key),
-                Some(ScheduledEvent::Input { input, .. }) if matches!(**input, Input::Watched { event: WatchEvent::Seen(_), .. })
+                Some(ScheduledEvent::Event { event, .. }) if matches!(**event, Event::Input(Input::Watched { event: WatchEvent::Seen(_), .. }))
             )
         {
             self.event_queue.remove(&key);
         }
-        let input = Box::new(Input::Watched { request, event });
-        self.schedule(at, ScheduledEvent::Input { process, input });
+        let event = Box::new(Input::Watched { request, event }.into());
+        self.schedule(at, ScheduledEvent::Event { process, event });
     }
 
     /// Delivers the last `count` watch events to the newest process again, as a lagging replica
@@ -293,12 +297,12 @@ impl Simulation {
         }
         for (request, last, event) in replayed {
             let at = self.world.now().after(WATCH_DELAY).max(last);
-            let input = Box::new(Input::Watched { request, event });
+            let event = Box::new(Input::Watched { request, event }.into());
             self.schedule(
                 at,
-                ScheduledEvent::Input {
+                ScheduledEvent::Event {
                     process: serial,
-                    input,
+                    event,
                 },
             );
         }

@@ -2,7 +2,10 @@
 //! and shrunk.
 
 use super::{kinds::Kind, termination::Termination};
-use evenkeel::core::{Group, Span, Time};
+use evenkeel::{
+    core::{Group, Span, Time},
+    fake::{Admission, Subject},
+};
 use serde::{Deserialize, Serialize};
 
 /// An event that is scheduled for a point in simulation time.
@@ -453,7 +456,34 @@ pub enum Event {
     /// From now on, this group's pods fail as soon as they run. Healing the cluster does not end
     /// this fault.
     Break(Group),
+    /// Admission control affects one kind of object.
+    Admission {
+        /// The kind of object.
+        subject: Subject,
+        /// The effect on its creates and updates.
+        admission: Admission,
+        /// Duration of the fault.
+        lasts: Span,
+    },
+    /// Every request fails with 401 for this duration.
+    CredentialsExpire(Span),
+    /// The garbage collector takes longer to notice that an owner is gone.
+    SlowCollector {
+        /// The time that it takes.
+        by: Span,
+        /// Duration of the fault.
+        lasts: Span,
+    },
+    /// The API server, the garbage collector and the controllers of Jobs stop for this duration.
+    ControlPlaneDown(Span),
+    /// Another client deletes the Job with which the executors expire.
+    TimerDeleted,
+    /// The pods of the drivers that no longer run are deleted.
+    OldDriverPodsDeleted,
 }
+
+/// The ordinary crashes and pauses are no longer than this.
+const LONG_ABSENCE: Span = Span::seconds(600);
 
 impl Event {
     /// Returns the kind of fault, or `None` if the event is routine engine activity.
@@ -517,6 +547,9 @@ impl Event {
             Self::SecondOwner(_) => Kind::SecondOwner,
             Self::Stranger(_) => Kind::StrangerCreates,
             Self::OwnerGone(_) => Kind::OwnerGone,
+            Self::Pause(lasts) | Self::Crash { back: lasts, .. } if *lasts > LONG_ABSENCE => {
+                Kind::LongAbsence
+            }
             Self::Crash { .. } => Kind::Crash,
             Self::CrashAtEffect { .. } => Kind::CrashAtEffect,
             Self::SecondController => Kind::SecondController,
@@ -570,6 +603,12 @@ impl Event {
             Self::NeverReady(_) => Kind::NeverReady,
             Self::LabelsReplaced(_) => Kind::LabelsReplaced,
             Self::OwnersDropped(_) => Kind::OwnersDropped,
+            Self::Admission { .. } => Kind::Admission,
+            Self::CredentialsExpire(_) => Kind::CredentialsExpire,
+            Self::SlowCollector { .. } => Kind::SlowCollector,
+            Self::ControlPlaneDown(_) => Kind::ControlPlaneDown,
+            Self::TimerDeleted => Kind::TimerDeleted,
+            Self::OldDriverPodsDeleted => Kind::OldDriverPodsDeleted,
         })
     }
 
@@ -598,6 +637,10 @@ impl Event {
         match self {
             Self::Outage(lasts)
             | Self::Storm { lasts, .. }
+            | Self::Admission { lasts, .. }
+            | Self::CredentialsExpire(lasts)
+            | Self::SlowCollector { lasts, .. }
+            | Self::ControlPlaneDown(lasts)
             | Self::WatchSlow { lasts, .. }
             | Self::WatchShuffle { lasts, .. }
             | Self::WatchCoalesce(lasts)

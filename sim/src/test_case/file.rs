@@ -1,6 +1,6 @@
 //! Reads and writes the file of a [`TestCase`].
 
-use super::{Cluster, GroupSpec, Happening, TestCase};
+use super::{Cluster, GroupSpec, Happening, Protections, TestCase};
 use crate::{
     case_file::{self, ExpectedViolation, FORMAT, ParseError},
     engine::EngineBehavior,
@@ -20,6 +20,8 @@ struct File {
     verdict: Option<ExpectedViolation>,
     lease: bool,
     owner: bool,
+    #[serde(default)]
+    protections: Protections,
     lasts: Span,
     #[serde(default)]
     config: Value,
@@ -61,6 +63,7 @@ impl TestCase {
             config,
             lease: file.lease,
             owner: file.owner,
+            protections: file.protections,
             cluster: file.cluster,
             groups: file.groups,
             engine: file.engine,
@@ -88,6 +91,8 @@ impl TestCase {
             ("groups", json!(self.groups)),
             ("engine", json!(self.engine)),
         ];
+        let protections = Some(self.protections).filter(|it| *it != Protections::default());
+        fields.extend(protections.map(|it| ("protections", json!(it))));
         fields.extend(self.ends.map(|shutdown| ("ends", json!(shutdown))));
         fields.extend(self.ends_at.map(|at| ("ends-at", json!(at))));
         fields.extend(self.absurd.then(|| ("absurd", json!(true))));

@@ -215,6 +215,20 @@ kinds! {
     MemoryCeiling = "memory-ceiling",
     /// A quota limits the total memory for a while.
     MemoryQuota = "memory-quota",
+    /// Admission control delays, refuses or changes the pods, Secrets, Jobs or owning Leases.
+    Admission = "admission",
+    /// The driver's credentials are expired for a while.
+    CredentialsExpire = "credentials-expire",
+    /// The garbage collector takes its time.
+    SlowCollector = "slow-collector",
+    /// The API server and the controllers are down for up to 20 minutes.
+    ControlPlaneDown = "control-plane-down",
+    /// Another client deletes the Job with which the executors expire.
+    TimerDeleted = "timer-deleted",
+    /// The pods of earlier drivers are deleted.
+    OldDriverPodsDeleted = "old-driver-pods-deleted",
+    /// The driver is paused or gone for up to 20 minutes.
+    LongAbsence = "long-absence",
 }
 
 impl fmt::Display for Kind {

@@ -3,6 +3,7 @@
 mod event;
 mod file;
 mod kinds;
+mod protections;
 mod termination;
 
 pub use crate::case_file::{ExpectedViolation, FORMAT, ParseError};
@@ -11,6 +12,7 @@ pub use event::{
     Verb,
 };
 pub use kinds::Kind;
+pub use protections::{DriverPlace, Protections};
 pub use termination::Termination;
 
 use crate::engine::EngineBehavior;
@@ -33,6 +35,8 @@ pub struct TestCase {
     pub lease: bool,
     /// Whether the pods have an owner (LIVE-3).
     pub owner: bool,
+    /// The protections that the fleet uses.
+    pub protections: Protections,
     /// Size and timing of the simulated cluster.
     pub cluster: Cluster,
     /// The initial groups.

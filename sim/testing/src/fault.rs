@@ -235,6 +235,7 @@ fn empty_case(period: Span) -> TestCase {
         config: evenkeel::defaults::config(),
         lease: true,
         owner: false,
+        protections: Default::default(),
         cluster: Cluster::default(),
         groups: BTreeMap::new(),
         engine: EngineBehavior::PROMPT,

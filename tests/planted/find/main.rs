@@ -74,9 +74,7 @@ fn run(args: &Args) -> Result<bool, String> {
                     let missed = run_finder(bug, finder, || match *finder {
                         "scenarios" => scenarios::find(bug),
                         finder => match finder.split_once('-') {
-                            Some((name @ ("operator" | "expiry"), invariant)) => {
-                                simulations::find(bug, name, invariant)
-                            }
+                            Some(("operator", invariant)) => simulations::find(bug, invariant),
                             _ => search.find(bug, finder),
                         },
                     });

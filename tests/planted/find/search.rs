@@ -83,6 +83,7 @@ fn describe(found: &Violation, expected: &str) -> String {
 fn test_cases(bug: &Bug, count: u64) -> impl Iterator<Item = TestCase> {
     let mix = match (bug.spec.mix, &*bug.spec.rule) {
         (Some(bugs::Mix::ScaleIn), _) => Mix::ScaleIn,
+        (Some(bugs::Mix::Company), _) => Mix::Company,
         // Only its own fault mix has self-reporting workers.
         (None, "WORK" | "SERVICE" | "MOVE") => Mix::Workers,
         (None, "POOL") => Mix::Pool,

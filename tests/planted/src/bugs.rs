@@ -29,8 +29,8 @@ pub struct BugSpec {
     /// A description of the controller's faulty behavior.
     pub what: String,
     /// The tests that must detect the bug: `scenarios` (those that name the rule), `explore`, or
-    /// the invariant that the search is expected to find violated. The prefixes `operator-` and
-    /// `expiry-` select those simulations instead, `runtime` is the search of the runtime, and
+    /// the invariant that the search is expected to find violated. The prefix `operator-`
+    /// selects that simulation instead, `runtime` is the search of the runtime, and
     /// `kube` is that search on `KubeCluster`.
     pub found_by: Vec<String>,
     /// The kind of test case that the search generates, if ordinary ones rarely reveal the bug.
@@ -49,6 +49,8 @@ pub struct BugSpec {
 pub enum Mix {
     /// All groups remove idle executors.
     ScaleIn,
+    /// The fleet has its protections, and meets the faults of a company's cluster.
+    Company,
 }
 
 /// The directory with the stored test case of each bug that the search finds, relative to the

@@ -65,6 +65,12 @@ impl World {
         self.owners.insert(uid.into());
     }
 
+    /// Returns whether an object with this UID exists that can be an owner.
+    #[must_use]
+    pub fn has_owner(&self, uid: &str) -> bool {
+        self.owners.contains(uid)
+    }
+
     /// Deletes an owner. Pods and claims that have no other owner are garbage-collected.
     pub fn delete_owner(&mut self, uid: &str) {
         self.owners.remove(uid);
@@ -145,11 +151,12 @@ impl World {
     }
 
     fn owner_exists(&self, owner: &OwnerReference) -> bool {
-        self.owners.contains(owner.uid.as_str())
+        self.has_owner(&owner.uid)
     }
 
     fn plan_collection(&mut self, kind: Kind, key: ObjectKey) {
-        self.set_timer(OWNER_GC_DELAY, Timer::CollectDependent(kind, key));
+        let delay = self.overrides.collector_delay.unwrap_or(OWNER_GC_DELAY);
+        self.set_timer(delay, Timer::CollectDependent(kind, key));
     }
 
     /// Removes an object's references to deleted owners, or deletes the object if none of its

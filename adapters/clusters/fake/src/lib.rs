@@ -47,6 +47,7 @@ pub use evenkeel_store::{
 };
 pub use faults::Fault;
 pub use history::PodChange;
+pub use injection::{Admission, Subject};
 pub use overrides::{Namespace, Quota, Rejection, Sidecar, StartFault, Stopping, Webhook};
 pub use port_requests::Pages;
 pub use profile::{FaultProfile, ParseValueError, Percent, Rate};

@@ -3,6 +3,7 @@
 use super::{
     audit::{Kind, Verb},
     faults::Fault,
+    injection::{Admission, Subject},
     queue::Queue,
 };
 use evenkeel_api::pod::{Container, OwnerReference, Pod, Resources};
@@ -54,6 +55,11 @@ pub(super) struct Overrides {
     pub faults: OrdMap<(Kind, Verb), Fault>,
     /// The fault for pod creates, by group.
     pub group_faults: OrdMap<Name, Fault>,
+    pub admissions: OrdMap<Subject, Admission>,
+    pub credentials_expired: bool,
+    pub collector_delay: Option<Span>,
+    /// Whether the garbage collector and the controllers of Jobs are stopped.
+    pub controllers_stopped: bool,
 }
 
 /// The reason why a kubelet rejects a pod that was bound to its node. The pod fails immediately

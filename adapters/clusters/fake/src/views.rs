@@ -74,7 +74,7 @@ impl World {
         let now = self.wall_second();
         for pod in pods {
             match self.views.view(pod, fleet, now) {
-                Ok(view) => listing.pods.push(view),
+                Ok(view) => listing.push_pod(view, &pod.metadata.owner_references),
                 Err(_) => listing.undecodable.push(pod.metadata.name.as_str().into()),
             }
         }

@@ -19,6 +19,9 @@ use im::{OrdMap, OrdSet, Vector};
 use jiff::Timestamp;
 use std::sync::Arc;
 
+/// How soon a stopped controller resumes its work once it may.
+const CONTROLLER_RESTART: Span = Span::seconds(5);
+
 /// How the kubelet terminates a deleted pod.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Endings {
@@ -246,6 +249,13 @@ impl World {
 
     fn fire(&mut self, timer: Timer) {
         match timer {
+            Timer::CollectDependent(..) if self.overrides.controllers_stopped => {
+                self.set_timer(CONTROLLER_RESTART, timer);
+            }
+            #[cfg(feature = "http")]
+            Timer::SyncJob(_) if self.overrides.controllers_stopped => {
+                self.set_timer(CONTROLLER_RESTART, timer);
+            }
             Timer::Schedule => self.schedule_next(),
             Timer::Queue => self.run_queue(),
             Timer::Pod(key, step) => {

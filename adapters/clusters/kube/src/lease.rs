@@ -2,10 +2,9 @@
 
 use super::{
     JSON, cascading_delete_options,
-    expiry::owner_of,
     transport::{RequestError, Transport, encode},
 };
-use evenkeel_api::{labels, pod::OwnerReference};
+use evenkeel_api::{expiry::owner_of, labels, pod::OwnerReference};
 use evenkeel_core::{Revision, Uid, input::Failure};
 use evenkeel_port::{Lease, LeaseError, LeaseRequest, LeaseSpec, util::lock};
 use http::Method;

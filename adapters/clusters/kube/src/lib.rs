@@ -6,7 +6,6 @@ mod config;
 mod create;
 mod dry_run;
 pub mod events;
-mod expiry;
 mod gzip;
 mod karpenter;
 mod lease;
@@ -38,7 +37,6 @@ use self::{
     config::LoadedConfig,
     karpenter::KarpenterDetector,
     lease::LeaseObject,
-    lifetime::LifetimeState,
     transport::{RequestError, Transport, TransportError, encode},
 };
 use async_trait::async_trait;
@@ -57,13 +55,13 @@ use evenkeel_api::{
 };
 use evenkeel_core::{
     Name, Revision, Uid,
+    fleet::{self, DriverPod, OwnerSupport},
     input::Failure,
     observed::{Error, Listing, Outcome, Refusal, WatchEnd, WatchEvent},
 };
 use evenkeel_port::{
-    AvoidedNodes, Binding, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest,
-    Lifetime, LifetimeError, ListParams, LogError, LogParams, LogText, Ownership, PodFilter,
-    Request, lease_file::LeaseFile, util::lock,
+    AvoidedNodes, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, ListParams,
+    LogError, LogParams, LogText, Ownership, PodFilter, Request, lease_file::LeaseFile, util::lock,
 };
 use futures::stream::BoxStream;
 use http::Method;
@@ -117,7 +115,7 @@ pub struct KubeCluster {
     lease: LeaseObject,
     /// The file that replaces `lease`, if any.
     lease_file: Option<LeaseFile>,
-    lifetime: LifetimeState,
+    driver_pod: tokio::sync::OnceCell<Option<DriverPod>>,
     reads_pod_events: bool,
     strict_fields: bool,
     delete_grace_period: Option<Duration>,
@@ -196,7 +194,7 @@ impl KubeCluster {
             transport: Arc::new(transport),
             lease: LeaseObject::new(namespace, fleet),
             lease_file: None,
-            lifetime: LifetimeState::default(),
+            driver_pod: Default::default(),
             reads_pod_events: true,
             strict_fields: true,
             delete_grace_period: None,
@@ -442,20 +440,18 @@ impl Cluster for KubeCluster {
 
     async fn list(&self, options: ListParams, page_timeout: Duration) -> Result<Listing, Error> {
         let fleet = &*self.fleet;
-        let (mut pods, mut claims, mut undecodable) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut claims, mut undecodable) = (Vec::new(), Vec::new());
+        let mut listing = Listing::new(Revision(std::num::NonZeroU64::MIN), Vec::new());
         let selector = labels::selector(fleet, options.all);
-        let revision = self
-            .list_pages(
-                &self.pods_path,
-                &selector,
-                page_timeout,
-                |item, now| match decode::pod(item, fleet, now, &mut lock(&self.pod_cache)) {
-                    Ok(view) => pods.push(view),
+        listing.revision = self
+            .list_pages(&self.pods_path, &selector, page_timeout, |item, now| {
+                match decode::listed_pod(item, fleet, now, &mut lock(&self.pod_cache)) {
+                    Ok((view, owners)) => listing.push_pod(view, &owners),
                     Err(name) => undecodable.push(name),
-                },
-            )
+                }
+            })
             .await?;
-        let listed = pods.iter().map(|pod| &*pod.name);
+        let listed = listing.pods.iter().map(|pod| &*pod.name);
         lock(&self.pod_cache).keep(listed);
         self.lists_claims.store(options.claims, Ordering::Relaxed);
         if options.claims {
@@ -471,7 +467,6 @@ impl Cluster for KubeCluster {
             })
             .await?;
         }
-        let mut listing = Listing::new(revision, pods);
         (listing.claims, listing.undecodable) = (claims, undecodable);
         Ok(listing)
     }
@@ -541,8 +536,8 @@ impl Cluster for KubeCluster {
             }
             Request::CreateClaim { name, manifest } => self.create_claim(name, &manifest).await,
             Request::DeleteClaim { name } => self.delete_claim(&self.claim_path(&name)).await,
-            Request::CreateSecret { name, pod, data } => {
-                self.create_secret(&name, pod, &data).await
+            Request::CreateSecret { name, owners, data } => {
+                self.create_secret(&name, &owners, &data).await
             }
             _ => Request::unsupported(),
         }
@@ -603,12 +598,13 @@ impl Inspect for KubeCluster {
 
 #[async_trait]
 impl Ownership for KubeCluster {
-    async fn set_lifetime(
-        &self,
-        lifetime: &Lifetime,
-        takes_over: bool,
-    ) -> Result<Binding, LifetimeError> {
-        self.apply_lifetime(lifetime, takes_over).await
+    fn support(&self) -> OwnerSupport {
+        let has_lease_object = self.lease_file.is_none();
+        OwnerSupport::Timers { has_lease_object }
+    }
+
+    async fn request(&self, request: fleet::Request) -> fleet::Response {
+        self.send_for_owner(request).await
     }
 
     fn take_ownerless(&self) -> bool {

@@ -5,6 +5,7 @@ use super::{
     config,
     transport::{RequestError, Transport, encode},
 };
+use evenkeel_api::stored;
 use evenkeel_api::{owner::Owner, pod::OwnerReference};
 use evenkeel_core::input::Failure;
 use serde_json::Value;
@@ -175,9 +176,7 @@ async fn read(
     name: String,
 ) -> Result<(OwnerReference, Value), OwnerError> {
     let (api_version, plural) = discover_resource(transport, api_version, &kind).await?;
-    let [encoded_namespace, plural, object] = [namespace, &plural, &name].map(encode);
-    let root = api_root(&api_version);
-    let path = format!("{root}/namespaces/{encoded_namespace}/{plural}/{object}");
+    let path = object_path(&api_version, namespace, &plural, &name);
     let failed = |why| OwnerError::Failed {
         kind: kind.clone(),
         name: name.clone(),
@@ -239,6 +238,30 @@ pub(super) async fn refetch(
         // The owner may be cluster-scoped, in which case it was not read at startup either.
         Err(_) => Err(Failure::Undecodable),
     }
+}
+
+/// Returns whether the namespace has the object with this UID, even if it is being deleted.
+pub(super) async fn exists(
+    transport: &Transport,
+    namespace: &str,
+    owner: &OwnerReference,
+) -> Result<bool, Failure> {
+    let resource = discover_resource(transport, Some(&owner.api_version), &owner.kind).await;
+    let (api_version, plural) = resource.map_err(|_| Failure::Undecodable)?;
+    let path = object_path(&api_version, namespace, &plural, &owner.name);
+    match transport.read("get", &path).await {
+        Ok((body, _)) => Ok(stored::metadata(&body).ok_or(Failure::Undecodable)?.uid == owner.uid),
+        Err(RequestError::Refused(refused)) if refused.is_absent() => Ok(false),
+        Err(error) => Err(error.failure()),
+    }
+}
+
+fn object_path(api_version: &str, namespace: &str, plural: &str, name: &str) -> String {
+    let [namespace, plural, name] = [namespace, plural, name].map(encode);
+    format!(
+        "{}/namespaces/{namespace}/{plural}/{name}",
+        api_root(api_version)
+    )
 }
 
 /// Returns the kind's API version and plural resource name, from `KNOWN_KINDS` or else from the

@@ -7,24 +7,24 @@ use serde_json::json;
 use std::collections::BTreeMap;
 
 impl KubeCluster {
-    /// Creates a Secret that `pod` owns, so the garbage collector deletes it, and the driver needs no
-    /// permission but `create`. Without a pod, this is a dry run.
+    /// Creates a Secret that these pods own, so the garbage collector deletes it, and the driver needs
+    /// no permission but `create`. Without owners, this is a dry run.
     pub(super) async fn create_secret(
         &self,
         name: &str,
-        pod: Option<(Name, Uid)>,
+        owners: &[(Name, Uid)],
         data: &BTreeMap<String, String>,
     ) -> Outcome {
         let collection = format!("/api/v1/namespaces/{}/secrets", encode(&self.namespace));
-        let dry_run = if pod.is_none() { "&dryRun=All" } else { "" };
-        let owner = pod.map(|(name, uid)| {
-            json!({"apiVersion": "v1", "kind": "Pod", "name": &*name, "uid": uid.to_string()})
+        let dry_run = if owners.is_empty() { "&dryRun=All" } else { "" };
+        let owners = owners.iter().map(|(name, uid)| {
+            json!({"apiVersion": "v1", "kind": "Pod", "name": &**name, "uid": uid.to_string()})
         });
         let secret = json!({
             "metadata": {
                 "name": name,
                 "labels": self.object_labels(),
-                "ownerReferences": owner.as_slice(),
+                "ownerReferences": Vec::from_iter(owners),
             },
             // The kubelet does not watch an immutable Secret.
             "immutable": true,

@@ -343,8 +343,24 @@ impl Transport {
         path: &str,
         content: Option<(&'static str, Vec<u8>)>,
     ) -> Result<Bytes, RequestError> {
+        let response = self.timed_request(verb, method, path, content).await;
+        response.map(|(body, _)| body)
+    }
+
+    /// Like [`request`](Self::request), but also returns the server's time.
+    pub(super) async fn timed_request(
+        &self,
+        verb: &'static str,
+        method: Method,
+        path: &str,
+        content: Option<(&'static str, Vec<u8>)>,
+    ) -> Result<(Bytes, Timestamp), RequestError> {
         let response = require_success(self.send(verb, method, path, content).await).await?;
-        response.bytes().await.map_err(RequestError::Transport)
+        let now = response.clock.now();
+        Ok((
+            response.bytes().await.map_err(RequestError::Transport)?,
+            now,
+        ))
     }
 
     /// Like [`request`](Self::request), for writes of which only the resulting metadata is needed.

@@ -31,7 +31,7 @@ pub struct Extras {
     /// Additional environment variables.
     pub variables: Vec<(&'static str, String)>,
     /// The environment variables that come from a Secret, each with that Secret's name and key.
-    pub secret_variables: Vec<(&'static str, Name, &'static str)>,
+    pub secret_variables: Vec<(&'static str, Name, String)>,
 }
 
 impl Extras {

@@ -167,6 +167,13 @@ impl PodTemplate {
         }
     }
 
+    /// Gives the template this variant for [`where_restricted`](Self::where_restricted).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_restricted_variant(self, restricted: &Self) -> Self {
+        Self::from_variants(Value::clone(&self.pod), Some(Value::clone(&restricted.pod)))
+    }
+
     /// Returns the variant for namespaces that enforce the `restricted` Pod Security Standard, if
     /// there is one. Both variants have the same hash, so switching between them replaces no
     /// executors.

@@ -5,7 +5,7 @@
 use super::{GroupSpec, desired::DesiredState};
 use crate::{
     handle::{AddError, Closed, Handle},
-    task::message::Message,
+    message::Message,
 };
 use evenkeel_core::{
     Config, Group, Span,

@@ -7,9 +7,9 @@ use crate::RunError;
 use evenkeel_core::{
     ExecutorId, Group, Span, Status,
     config::{Fallback, GroupConfig},
+    fleet::{LifetimePolicy, OwnerChoice},
     input::{DesiredChange, DesiredGroup, Shutdown},
 };
-use evenkeel_port::Lifetime;
 use evenkeel_port::template::{
     CLAIM_PATH, ClaimPathError, PodTemplate, Template, Templates, names::is_label_value,
 };
@@ -50,21 +50,12 @@ pub(crate) struct DesiredState {
     pub reports_tasks: bool,
     /// The mode in which a dropped fleet shuts down, if the engine has chosen one.
     pub on_drop: Option<Shutdown>,
-    /// Who has chosen the owner in `requests`.
-    pub owner_choice: OwnerChoice,
+    /// Whether the engine has chosen the owner in `requests`, or that there is none.
+    pub has_explicit_owner: bool,
     /// Whether the engine has stopped waiting for the shutdown, so that a drop does not wait either.
     pub is_abandoned: bool,
     /// Why the fleet could not start.
     pub failure: Option<RunError>,
-}
-
-/// Who chooses the executors' owner (LIVE-3).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum OwnerChoice {
-    /// The cluster chooses one that ends with the driver.
-    Default,
-    /// The engine has chosen an owner, or none.
-    Explicit,
 }
 
 /// Why a group is invalid.
@@ -103,31 +94,22 @@ impl DesiredState {
             default_shutdown: None,
             reports_tasks: false,
             on_drop: None,
-            owner_choice: OwnerChoice::Default,
+            has_explicit_owner: false,
             is_abandoned: false,
             failure: None,
         }
     }
 
-    /// Returns how long the executors may live if this driver is killed (LIVE-3).
-    pub fn lifetime(&self) -> Lifetime {
-        let leaves = [self.on_drop, self.default_shutdown].contains(&Some(Shutdown::Leave));
-        match (self.owner_choice, &self.requests.owner) {
-            (OwnerChoice::Explicit, Some(owner)) => Lifetime::Owner(owner.clone()),
-            (OwnerChoice::Default, _) if !leaves => Lifetime::Driver,
-            _ => Lifetime::Unlimited,
+    /// Returns the engine's choices about the executors' lifetime (LIVE-3).
+    pub fn policy(&self) -> LifetimePolicy {
+        LifetimePolicy {
+            owner: match self.has_explicit_owner {
+                true => OwnerChoice::Explicit(self.requests.owner.clone()),
+                false => OwnerChoice::Default,
+            },
+            default_shutdown: self.default_shutdown,
+            on_drop: self.on_drop,
         }
-    }
-
-    /// Returns the mode in which a dropped fleet shuts down.
-    pub fn drop_mode(&self) -> Shutdown {
-        self.on_drop.unwrap_or_else(|| match self.lifetime() {
-            _ if self.default_shutdown == Some(Shutdown::Leave) => Shutdown::Leave,
-            Lifetime::Driver => Shutdown::Delete,
-            // A pod is taken to be the driver's own, which may remain after the driver has exited.
-            Lifetime::Owner(owner) if owner.kind == "Pod" => Shutdown::Delete,
-            _ => Shutdown::Leave,
-        })
     }
 
     pub fn requests_mut(&mut self) -> &mut RequestMaker {

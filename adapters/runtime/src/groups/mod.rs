@@ -9,7 +9,7 @@ pub(crate) mod targets;
 use self::{desired::DesiredState, rolls::Rolls};
 use super::{
     handle::{AddError, Closed, Handle, ScaleError},
-    task::message::Message,
+    message::Message,
 };
 use crate::Internals;
 use evenkeel_core::{

@@ -1,16 +1,22 @@
 //! Converts the core's actions, which contain only ids and template hashes, into requests that a
 //! cluster can execute.
 
+use crate::credentials::Credentials;
 use evenkeel_api::pod::OwnerReference;
 use evenkeel_core::{
-    Config, Controller, ExecutorId, Group, Name, observed::Refusal, output::Action,
+    Config, Controller, ExecutorId, Group, Name,
+    fleet::{ActionWrite, Write},
+    observed::Refusal,
+    output::Action,
 };
 use evenkeel_port::{
     Request,
     template::{
-        CLAIM_PATH, ClaimMount, Extras, PodContext, PodTemplate, Templates, claim_manifest,
+        CLAIM_PATH, ClaimMount, Extras, PodContext, PodTemplate, Templates, autoscaler_annotations,
+        claim_manifest,
     },
 };
+use serde_json::Value;
 use std::{
     collections::BTreeMap,
     panic::{AssertUnwindSafe, catch_unwind},
@@ -44,13 +50,88 @@ impl RequestMaker {
         self.build(action, &self.config, &Extras::default())
     }
 
-    /// Builds the request for `action`, including the per-executor settings that `controller` has
-    /// chosen, such as extra memory.
+    /// Builds the request for a write that `controller`'s fleet has decided. `complete` adds what a new
+    /// pod needs apart from the controller's settings and its credentials.
     ///
     /// # Errors
-    /// Fails in the same cases as [`request`](Self::request).
-    pub fn decided(&self, action: &Action, controller: &Controller) -> Result<Request, Refusal> {
-        self.build(action, controller.config(), &extras_for(action, controller))
+    /// Fails like [`request`](Self::request), if `complete` fails, or as an [`ActionWrite`] specifies.
+    pub fn for_write(
+        &self,
+        write: &Write,
+        (controller, credentials): (&Controller, &Credentials),
+        complete: impl FnOnce(ExecutorId, &Group, &mut Extras) -> Result<(), Refusal>,
+    ) -> Result<Request, Refusal> {
+        let name = |executor: &ExecutorId| executor.pod_name(&self.fleet);
+        Ok(match write {
+            Write::Action(write) => {
+                let mut extras = extras_for(&write.action, controller);
+                if let Action::Create {
+                    executor, group, ..
+                } = &write.action
+                {
+                    complete(*executor, group, &mut extras)?;
+                    credentials.add_to(&mut extras, &self.fleet, *executor);
+                }
+                self.for_action(write, controller.config(), &extras)?
+            }
+            Write::Secret(id, owners) => credentials.secret(&self.fleet, *id, owners),
+            Write::Annotate {
+                executor,
+                uid,
+                is_protected,
+            } => {
+                // The template's own annotations take precedence.
+                let state = controller.snapshot().executor(*executor);
+                let template = state
+                    .and_then(|it| self.template_of(*executor, it.group(), it.template()).ok());
+                let template = template.as_ref().map_or(&Value::Null, PodTemplate::value);
+                let annotations = autoscaler_annotations(template, *is_protected).into_iter();
+                Request::Annotate {
+                    name: name(executor),
+                    uid: uid.clone(),
+                    annotations: annotations
+                        .map(|(key, value)| (key.into(), value.map(Into::into)))
+                        .collect(),
+                }
+            }
+            Write::Collect {
+                executor,
+                uid,
+                revision,
+            } => Request::Delete {
+                name: name(executor),
+                uid: Some(uid.clone()),
+                revision: Some(*revision),
+            },
+        })
+    }
+
+    fn for_action(
+        &self,
+        write: &ActionWrite,
+        config: &Config,
+        extras: &Extras,
+    ) -> Result<Request, Refusal> {
+        let request = match &write.restrict_or {
+            Some(refusal) => self
+                .restricted(&write.action)
+                .ok_or_else(|| refusal.clone())?
+                .build(&write.action, config, extras),
+            None => self.build(&write.action, config, extras),
+        }?;
+        // A template can turn Evenkeel's variables off.
+        match (
+            &request,
+            &write.secret_refusal,
+            extras.secret_variables.first(),
+        ) {
+            (Request::Create { manifest, .. }, Some(refusal), Some((_, secret, _)))
+                if manifest.contains(&**secret) =>
+            {
+                Err(refusal.clone())
+            }
+            _ => Ok(request),
+        }
     }
 
     /// Builds the request for `action`, applying `extras` if it creates a pod. Claims use `config`,
@@ -118,13 +199,9 @@ impl RequestMaker {
         })
     }
 
-    /// Builds a create request whose pod meets the `restricted` Pod Security Standard. Returns
-    /// `None` if the action is not a create or the template cannot be restricted.
-    pub(crate) fn build_restricted(
-        &self,
-        action: &Action,
-        extras: &Extras,
-    ) -> Option<Result<Request, Refusal>> {
+    /// Returns a copy whose pods meet the `restricted` Pod Security Standard, or `None` if the action
+    /// is not a create or its template cannot be restricted.
+    fn restricted(&self, action: &Action) -> Option<Self> {
         let Action::Create {
             executor,
             group,
@@ -142,7 +219,7 @@ impl RequestMaker {
         }
         let mut restricted = self.clone();
         restricted.templates.set_restricted(true);
-        Some(restricted.build(action, &self.config, extras))
+        Some(restricted)
     }
 
     pub(crate) fn pod(
@@ -180,7 +257,7 @@ impl RequestMaker {
 
     /// Returns the template that an existing executor was created from. For an adopted executor
     /// whose template is unknown, returns the group's newest.
-    pub(crate) fn template_of(
+    fn template_of(
         &self,
         executor: ExecutorId,
         group: &Group,
@@ -205,7 +282,7 @@ impl RequestMaker {
 
 /// Returns the per-executor settings that `controller` has chosen for a create action, or the
 /// defaults for other actions.
-pub(crate) fn extras_for(action: &Action, controller: &Controller) -> Extras {
+fn extras_for(action: &Action, controller: &Controller) -> Extras {
     match action {
         Action::Create {
             executor, group, ..

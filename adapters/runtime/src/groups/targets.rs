@@ -7,7 +7,7 @@ use crate::{
     diagnostic::Diagnostic,
     handle::Handle,
     lease::saved_targets::{SavedTarget, SavedTargets},
-    task::message::{Message, query},
+    message::{Message, query},
 };
 use evenkeel_core::{
     Group,

@@ -1,7 +1,7 @@
 //! The methods of [`Handle`] that pass on less common reports about executors.
 
 use super::{Closed, Disruption, Handle};
-use crate::{Internals, task::message::Message};
+use crate::{Internals, message::Message};
 use evenkeel_core::{
     ExecutorId, Name, Span,
     input::EngineReport,
@@ -24,11 +24,12 @@ impl Handle {
         reason: impl Into<Name>,
         within: Duration,
     ) -> Result<(), Closed> {
-        self.send(Message::Lost {
+        let millis = within.as_nanos().div_ceil(1_000_000);
+        self.send(Message::Event(evenkeel_core::fleet::Event::Lost {
             executor,
             reason: reason.into(),
-            within,
-        })
+            within: evenkeel_core::Span(millis.try_into().unwrap_or(u64::MAX)),
+        }))
     }
 
     /// Reports that an executor is about to be lost, for example because its spot instance is being

@@ -82,9 +82,9 @@ pub fn keeper_of(lease: &Lease) -> Option<String> {
 #[derive(Clone, Debug, PartialEq)]
 pub enum LeaseStep {
     /// Send this request and pass the response to [`LeaseKeeper::answered`].
-    Ask(LeaseRequest),
+    Send(LeaseRequest),
     /// The operation has finished with this result.
-    Say(LeaseResult),
+    Done(LeaseResult),
 }
 
 #[derive(Clone, Debug)]
@@ -264,7 +264,7 @@ impl LeaseKeeper {
 
     fn start_read(&mut self, operation: LeaseOperation) -> LeaseStep {
         self.state = State::Reading(operation);
-        LeaseStep::Ask(LeaseRequest::Get)
+        LeaseStep::Send(LeaseRequest::Get)
     }
 
     fn start_write(
@@ -275,12 +275,12 @@ impl LeaseKeeper {
         request: LeaseRequest,
     ) -> LeaseStep {
         self.state = State::Writing(operation, now, wall);
-        LeaseStep::Ask(request)
+        LeaseStep::Send(request)
     }
 
     fn finish(&mut self, result: LeaseResult) -> LeaseStep {
         self.state = State::Idle;
-        LeaseStep::Say(result)
+        LeaseStep::Done(result)
     }
 
     /// Finishes the operation and records that this keeper no longer holds the Lease.
@@ -595,8 +595,10 @@ mod tests {
             let mut step = keeper.begin(now, at, operation);
             loop {
                 match step {
-                    LeaseStep::Say(result) => return result,
-                    LeaseStep::Ask(request) => step = keeper.answered(now, at, self.lease(request)),
+                    LeaseStep::Done(result) => return result,
+                    LeaseStep::Send(request) => {
+                        step = keeper.answered(now, at, self.lease(request))
+                    }
                 }
             }
         }
@@ -704,13 +706,16 @@ mod tests {
         for operation in [renew(1), LeaseOperation::Take] {
             store.operation(&mut keeper, Time(0), LeaseOperation::Take);
             let mut step = keeper.begin(Time(0), wall(0), operation);
-            if step == LeaseStep::Ask(LeaseRequest::Get) {
+            if step == LeaseStep::Send(LeaseRequest::Get) {
                 step = keeper.answered(Time(0), wall(0), Ok(store.lease.clone()));
             }
-            assert!(matches!(step, LeaseStep::Ask(LeaseRequest::Replace { .. })));
+            assert!(matches!(
+                step,
+                LeaseStep::Send(LeaseRequest::Replace { .. })
+            ));
             store.lease = None;
             let gone = keeper.answered(Time(0), wall(0), Err(LeaseError::Absent));
-            assert_eq!(gone, LeaseStep::Say(LeaseResult::Gone));
+            assert_eq!(gone, LeaseStep::Done(LeaseResult::Gone));
         }
     }
 
@@ -718,7 +723,7 @@ mod tests {
     fn lost_renewal_response_does_not_lose_the_lease() {
         let (mut store, mut keeper) = (Store::default(), keeper());
         store.operation(&mut keeper, Time(0), LeaseOperation::Take);
-        let LeaseStep::Ask(request) = keeper.begin(Time(5000), wall(5), renew(1)) else {
+        let LeaseStep::Send(request) = keeper.begin(Time(5000), wall(5), renew(1)) else {
             panic!("expected a request")
         };
         store.lease(request).expect("write succeeds");
@@ -727,7 +732,10 @@ mod tests {
             wall(9),
             Err(LeaseError::Failed(Failure::TimedOut)),
         );
-        assert_eq!(lost, LeaseStep::Say(LeaseResult::Failed(Failure::TimedOut)));
+        assert_eq!(
+            lost,
+            LeaseStep::Done(LeaseResult::Failed(Failure::TimedOut))
+        );
         let renewed = store.operation(&mut keeper, Time(10_000), renew(1));
         assert_eq!(
             renewed,
@@ -746,7 +754,7 @@ mod tests {
             let mut response = None;
             while response.is_none() {
                 let mut step = keeper.begin(Time(0), wall(0), LeaseOperation::Take);
-                while let LeaseStep::Ask(request) = step {
+                while let LeaseStep::Send(request) = step {
                     let writes = request != LeaseRequest::Get;
                     response = Some(store.lease(request)).filter(|_| writes);
                     step = match &response {
@@ -870,16 +878,16 @@ mod tests {
             incarnation: 1,
             memory,
         };
-        let LeaseStep::Ask(_) = keeper.begin(Time(5000), wall(5), operation) else {
+        let LeaseStep::Send(_) = keeper.begin(Time(5000), wall(5), operation) else {
             panic!("expected a request")
         };
         let too_large = Err(LeaseError::Failed(Failure::Server(422)));
-        let LeaseStep::Ask(again) = keeper.answered(Time(5000), wall(5), too_large) else {
+        let LeaseStep::Send(again) = keeper.answered(Time(5000), wall(5), too_large) else {
             panic!("expected a retry")
         };
         let renewed = keeper.answered(Time(5000), wall(5), store.lease(again));
         let until = Time(20_000);
-        assert_eq!(renewed, LeaseStep::Say(LeaseResult::Renewed { until }));
+        assert_eq!(renewed, LeaseStep::Done(LeaseResult::Renewed { until }));
     }
 
     #[test]

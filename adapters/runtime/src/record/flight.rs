@@ -4,12 +4,13 @@ use super::{buffer::RecordBuffer, delta::LastStatus, redact::write_redacted};
 use evenkeel_core::{
     Config, Controller, Group, Output, Time,
     config::GroupConfig,
+    fleet::{self, Command, CommandId, Event},
     flight::{Difference, Entry, FORMAT, Head, Replay},
     observed::Input,
 };
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::IgnoredAny};
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     io::{self, BufRead, Read, Write},
 };
 
@@ -30,7 +31,20 @@ pub(crate) struct Recorder {
     last_status: LastStatus,
     /// Reusable buffer for the serialized step.
     step: Vec<u8>,
+    /// The recorded writes whose outcomes are still to be recorded.
+    recorded_writes: BTreeSet<CommandId>,
 }
+
+/// A line about the state machine around the controller. A replay skips it, because its effects on the
+/// controller are among the steps.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum FleetLine<'a> {
+    Event { at: Time, event: &'a Event },
+    Command { at: Time, command: &'a Command },
+}
+
+const FLEET_LINE_PREFIX: &str = r#"{"fleet":"#;
 
 #[derive(Serialize)]
 struct StepRef<'a> {
@@ -65,6 +79,7 @@ impl Recorder {
             group_configs: GroupConfigs::new(),
             last_status: LastStatus::default(),
             step: Vec::new(),
+            recorded_writes: BTreeSet::new(),
         })
     }
 
@@ -108,6 +123,53 @@ impl Recorder {
             outputs: &outputs,
         };
         write_json_line(&mut self.step, &step)?;
+        self.write_line(controller)
+    }
+
+    /// Writes an event, unless the controller's steps show it.
+    pub fn record_event(
+        &mut self,
+        at: Time,
+        event: &Event,
+        controller: &Controller,
+    ) -> io::Result<()> {
+        match event {
+            Event::Input(_) => Ok(()),
+            Event::Written(id, _) if !self.recorded_writes.remove(id) => Ok(()),
+            _ => self.record_fleet_line(&FleetLine::Event { at, event }, controller),
+        }
+    }
+
+    /// Writes a command, unless the controller's steps show it.
+    pub fn record_command(
+        &mut self,
+        at: Time,
+        command: &Command,
+        controller: &Controller,
+    ) -> io::Result<()> {
+        match command {
+            Command::Output(_) => return Ok(()),
+            Command::Write(_, fleet::Write::Action(write)) if write.is_unchanged() => return Ok(()),
+            Command::Write(id, _) if self.is_enabled() => drop(self.recorded_writes.insert(*id)),
+            _ => {}
+        }
+        self.record_fleet_line(&FleetLine::Command { at, command }, controller)
+    }
+
+    fn record_fleet_line(
+        &mut self,
+        line: &FleetLine<'_>,
+        controller: &Controller,
+    ) -> io::Result<()> {
+        if !self.is_enabled() {
+            return Ok(());
+        }
+        self.step.clear();
+        write_json_line(&mut self.step, &BTreeMap::from([("fleet", line)]))?;
+        self.write_line(controller)
+    }
+
+    fn write_line(&mut self, controller: &Controller) -> io::Result<()> {
         if let Some(buffer) = &mut self.buffer
             && buffer.push(&self.step, controller)
         {
@@ -310,13 +372,19 @@ impl<R: BufRead> Iterator for Steps<R> {
     type Item = Result<(u64, Entry), ReplayError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let text = self.lines.next()?;
-        self.line += 1;
-        let line = self.line;
-        let text = match text {
-            Ok(text) => text,
-            Err(error) => return Some(Err(error.into())),
+        let text = loop {
+            let text = self.lines.next()?;
+            self.line += 1;
+            match text {
+                // An incomplete line takes the path of a step, which marks the record as truncated.
+                Ok(text)
+                    if text.starts_with(FLEET_LINE_PREFIX)
+                        && serde_json::from_str::<IgnoredAny>(&text).is_ok() => {}
+                Ok(text) => break text,
+                Err(error) => return Some(Err(error.into())),
+            }
         };
+        let line = self.line;
         let starts = [r#"{"config":"#, r#"{"knobs":"#, r#"{"removed_groups":"#];
         let prefix = match starts.iter().any(|start| text.starts_with(start)) {
             true => serde_json::from_str(&text),

@@ -3,24 +3,20 @@
 
 use evenkeel_core::{
     Name,
-    observed::{Input, Outcome, Refusal},
+    observed::{Outcome, Refusal},
 };
 
 /// Maximum message length. Normal messages from Kubernetes and policy engines are shorter.
 const MAX_MESSAGE_BYTES: usize = 16 << 10;
 
-/// Truncates the server's message if `input` is a rejected write.
-pub(crate) fn truncate_refusal(input: &mut Input) {
-    if let Input::Answered {
-        outcome:
-            Outcome::Refused(
-                Refusal::Quota(message)
-                | Refusal::NotPermitted(_, message)
-                | Refusal::Forbidden(message)
-                | Refusal::Invalid(message),
-            ),
-        ..
-    } = input
+/// Truncates the server's message if a write was rejected.
+pub(crate) fn truncate_refusal(outcome: &mut Outcome) {
+    if let Outcome::Refused(
+        Refusal::Quota(message)
+        | Refusal::NotPermitted(_, message)
+        | Refusal::Forbidden(message)
+        | Refusal::Invalid(message),
+    ) = outcome
         && message.len() > MAX_MESSAGE_BYTES
     {
         let mut end = MAX_MESSAGE_BYTES;
@@ -35,21 +31,14 @@ pub(crate) fn truncate_refusal(input: &mut Input) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use evenkeel_core::ActionId;
 
     #[test]
     fn long_server_message_is_truncated() {
         let truncated = |message: String| {
-            let mut input = Input::Answered {
-                action: ActionId(1),
-                outcome: Outcome::Refused(Refusal::Forbidden(message.into())),
-            };
-            truncate_refusal(&mut input);
-            match input {
-                Input::Answered {
-                    outcome: Outcome::Refused(Refusal::Forbidden(message)),
-                    ..
-                } => message.to_string(),
+            let mut outcome = Outcome::Refused(Refusal::Forbidden(message.into()));
+            truncate_refusal(&mut outcome);
+            match outcome {
+                Outcome::Refused(Refusal::Forbidden(message)) => message.to_string(),
                 other => panic!("{other:?}"),
             }
         };

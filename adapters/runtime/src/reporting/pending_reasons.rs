@@ -10,8 +10,8 @@ use crate::{
     Event,
     diagnostic::{Diagnostic, GANG_RELEASED},
     group_filter::GroupFilter,
+    message::{Message, query},
     status::{Blocked, FleetStatus, GroupView},
-    task::message::{Message, query},
 };
 use evenkeel_api::waits::{PendingReason, is_pull, of_refusal};
 use evenkeel_core::{

@@ -10,10 +10,10 @@ use super::{
 use crate::diagnostic::{Diagnostic, Operation};
 use evenkeel_core::{
     ActionId, Controller, ExecutorId, Group, Name,
-    input::{Failure, LeaseResult, Shutdown},
+    input::{Failure, Grant, LeaseResult, Shutdown},
     observed::{Error, Input, Outcome, Refusal, WatchEnd, WatchEvent},
 };
-use evenkeel_port::{JobErrors, template::Extras};
+use evenkeel_port::JobErrors;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The conditions that a fleet's task has already reported. Each method returns only what is new.
@@ -55,11 +55,12 @@ impl DiagnosticTracker {
         &mut self,
         group: &Group,
         executor: ExecutorId,
-        extras: &Extras,
+        grant: Grant,
+        avoided: &[Name],
     ) -> Vec<Diagnostic> {
-        let resources = self.grants.on_create(group, executor, extras.grant);
-        let before = std::mem::replace(&mut self.excluded_nodes, extras.avoid.to_vec());
-        let nodes = extras.avoid.iter().filter(|node| !before.contains(node));
+        let resources = self.grants.on_create(group, executor, grant);
+        let before = std::mem::replace(&mut self.excluded_nodes, avoided.to_vec());
+        let nodes = avoided.iter().filter(|node| !before.contains(node));
         let nodes = nodes.map(|node| Diagnostic::NodeExcluded { node: node.clone() });
         resources.into_iter().chain(nodes).collect()
     }

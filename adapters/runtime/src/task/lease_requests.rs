@@ -1,83 +1,98 @@
-//! Sends the requests of one lease operation, and sets the executors' lifetime with it.
+//! Sends the requests of a lease operation, and turns its result into events.
 
-use super::{
-    Lease, TaskResult,
+use super::state::{Lease, Task, TaskResult};
+use crate::{
     clock::Clock,
-    lifetime::{LifetimeStep, Verdict},
+    lease::{LeaseStep, always_ours},
 };
-use crate::lease::{LeaseStep, always_ours};
 use evenkeel_core::{
+    fleet::Event,
     input::{Failure, LeaseResult},
+    observed::Input,
     output::LeaseOperation,
 };
-use evenkeel_port::{Cluster, util::wall_clock};
-use std::{sync::Arc, time::Duration};
+use evenkeel_port::{
+    Cluster,
+    util::{inspect, wall_clock},
+};
+use std::time::Duration;
 use tokio::time::timeout;
 
-pub(super) struct LeaseRequests {
-    pub clock: Clock,
-    pub cluster: Arc<dyn Cluster>,
-    pub time_limit: Duration,
-}
-
-impl LeaseRequests {
-    pub async fn run(
-        &self,
-        mut lease: Lease,
-        operation: LeaseOperation,
-        lifetime: Option<LifetimeStep>,
-    ) -> TaskResult {
-        let is_last = matches!(operation, LeaseOperation::GiveUp | LeaseOperation::Remove);
-        let (result, attempt) = match lifetime {
-            None => (self.operate(&mut lease, operation).await, None),
-            Some(step) if is_last => match step.before_release().await {
-                (attempt, Verdict::Retry(why)) => (LeaseResult::Failed(why), Some(attempt)),
-                (attempt, _) => (self.operate(&mut lease, operation).await, Some(attempt)),
-            },
-            Some(step) => {
-                let result = self.operate(&mut lease, operation).await;
-                let LeaseResult::Held {
-                    incarnation, until, ..
-                } = result
-                else {
-                    return TaskResult::Lease(lease, result, None);
-                };
-                match step.after_acquisition(until).await {
-                    (attempt, Verdict::Proceed) => (result, Some(attempt)),
-                    (attempt, Verdict::Retry(why)) => (LeaseResult::Failed(why), Some(attempt)),
-                    (_, Verdict::Refuse(reason)) => {
-                        // The Lease of an earlier driver holds the state of its executors.
-                        let release = match incarnation {
-                            1 => LeaseOperation::Remove,
-                            _ => LeaseOperation::GiveUp,
-                        };
-                        self.operate(&mut lease, release).await;
-                        return TaskResult::NoOwner(reason);
-                    }
-                }
-            }
+impl Task {
+    /// Runs a lease operation in a background task. The controller never overlaps them.
+    pub(super) fn start_lease_operation(&mut self, operation: LeaseOperation) {
+        let Some(mut lease) = self.lease.take() else {
+            return;
         };
-        TaskResult::Lease(lease, result, attempt.map(Box::new))
+        if let Lease::On(keeper) = &mut lease {
+            let state = self.state_to_save();
+            keeper.set_rolls(state.rolls.clone());
+            keeper.set_targets(state.targets.clone());
+            self.target_saver.on_write_started(state);
+        }
+        let third = Duration::from_millis(self.controller().config().living.lease_duration.0 / 3);
+        let time_limit = third.min(self.request_timeout());
+        let (clock, cluster) = (self.clock.clone(), self.cluster.clone());
+        self.tasks.spawn(async move {
+            let result = timeout(
+                time_limit,
+                operate(&clock, &*cluster, &mut lease, operation),
+            )
+            .await;
+            TaskResult::Lease(
+                lease,
+                result.unwrap_or(LeaseResult::Failed(Failure::TimedOut)),
+            )
+        });
     }
 
-    async fn operate(&self, lease: &mut Lease, operation: LeaseOperation) -> LeaseResult {
-        let Lease::On(keeper) = lease else {
-            return always_ours(&operation);
-        };
-        let (clock, cluster) = (&self.clock, &*self.cluster);
-        let requests = async {
-            let mut step = keeper.begin(clock.now(), wall_clock(cluster), operation);
-            loop {
-                match step {
-                    LeaseStep::Say(result) => return result,
-                    LeaseStep::Ask(request) => {
-                        let response = cluster.lease(request).await;
-                        step = keeper.answered(clock.now(), wall_clock(cluster), response);
-                    }
+    pub(super) fn on_lease_result(&mut self, lease: Lease, result: LeaseResult) -> Vec<Event> {
+        self.target_saver.on_lease_result(&result);
+        let mut events = Vec::new();
+        let blocker =
+            (result == LeaseResult::HeldByOther).then(|| inspect(&*self.cluster).lease_blocker());
+        match (&lease, &result) {
+            (Lease::On(keeper), LeaseResult::HeldByOther) => {
+                if let Some(holder) = keeper.waits_for().or(blocker.clone().flatten()) {
+                    let diagnostic = self.diagnostics.on_lease_held_by(holder);
+                    self.emit_diagnostics(diagnostic);
                 }
             }
-        };
-        let result = timeout(self.time_limit, requests).await;
-        result.unwrap_or(LeaseResult::Failed(Failure::TimedOut))
+            (Lease::On(keeper), LeaseResult::Held { .. }) => {
+                events.extend(self.inherit_targets(keeper.saved_targets(), keeper.rolls()));
+                // Resume rollouts before the pods are relisted, so that the controller never acts
+                // on outdated template hashes.
+                let _ = self.handle.resume_rollouts(keeper.rolls());
+            }
+            _ => {}
+        }
+        events.push(Event::Input(match &lease {
+            // Only a live process can hold a lock, so no renewal has to show that.
+            Lease::On(keeper) if blocker.flatten().is_none() => keeper.to_input(result),
+            _ => Input::Lease(result),
+        }));
+        self.lease = Some(lease);
+        events
+    }
+}
+
+async fn operate(
+    clock: &Clock,
+    cluster: &dyn Cluster,
+    lease: &mut Lease,
+    operation: LeaseOperation,
+) -> LeaseResult {
+    let Lease::On(keeper) = lease else {
+        return always_ours(&operation);
+    };
+    let mut step = keeper.begin(clock.now(), wall_clock(cluster), operation);
+    loop {
+        match step {
+            LeaseStep::Done(result) => return result,
+            LeaseStep::Send(request) => {
+                let response = cluster.lease(request).await;
+                step = keeper.answered(clock.now(), wall_clock(cluster), response);
+            }
+        }
     }
 }

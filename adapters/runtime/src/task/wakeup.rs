@@ -1,6 +1,7 @@
 //! Chooses what the fleet's task handles next, and when it lets other tasks run.
 
-use super::{Task, TaskResult, message::Message};
+use super::state::{Task, TaskResult};
+use crate::message::Message;
 use std::{
     future::poll_fn,
     pin::pin,
@@ -52,11 +53,11 @@ pub(super) enum Wakeup {
 }
 
 impl Task {
-    /// Waits for a message, a finished background task or the controller's timer. Ready sources take
+    /// Waits for a message, a finished background task or the state machine's timer. Ready sources take
     /// turns, starting with `turn`, so that none starves and the order repeats in a simulation.
     pub(super) async fn next_wakeup(&mut self, turn: &mut u8) -> Wakeup {
-        let wake = self.controller.wake_at();
-        let wake = wake.and_then(|(at, _)| self.clock.instant_of(at));
+        let wake = self.fleet.wake_at();
+        let wake = wake.and_then(|at| self.clock.instant_of(at));
         let mut timer = pin!(wake.map(sleep_until));
         poll_fn(|cx| {
             for _ in 0..SOURCES {

@@ -3,8 +3,8 @@
 //! Every write of the runtime needs a permit. A permit ends with the lease's safety margin, or
 //! earlier if another client replaces or deletes the Lease.
 
-use super::clock::Clock;
-use evenkeel_core::{Snapshot, Time};
+use crate::clock::Clock;
+use evenkeel_core::Time;
 use evenkeel_port::util::lock;
 use std::{
     future::poll_fn,
@@ -16,33 +16,32 @@ use std::{
 /// Issues the permits of one controller.
 #[derive(Clone)]
 pub(crate) struct WritePermits {
-    /// The incarnation as which the controller may write, and until when.
-    acting: Arc<Mutex<Option<(u32, Time)>>>,
+    /// The number of the term in which writes are allowed, and until when.
+    term: Arc<Mutex<Option<(u32, Time)>>>,
     clock: Clock,
 }
 
-/// Allows a write for as long as the incarnation that has decided it is acting.
+/// Allows a write for as long as the term lasts in which it was decided.
 pub(crate) struct WritePermit {
     permits: WritePermits,
-    incarnation: u32,
+    number: Option<u32>,
 }
 
 impl WritePermits {
     pub fn new(clock: Clock) -> Self {
-        let acting = Arc::default();
-        Self { acting, clock }
+        let term = Arc::default();
+        Self { term, clock }
     }
 
-    /// Follows the controller. Call this after each input, and before its actions are executed.
-    pub fn update(&self, snapshot: &Snapshot) {
-        let until = snapshot.acts_until();
-        *lock(&self.acting) = until.map(|until| (snapshot.incarnation(), until));
+    /// Follows the state machine. Call this before its commands are executed.
+    pub fn update(&self, term: Option<(u32, Time)>) {
+        *lock(&self.term) = term;
     }
 
-    pub fn issue(&self, snapshot: &Snapshot) -> WritePermit {
+    pub fn issue(&self) -> WritePermit {
         WritePermit {
             permits: self.clone(),
-            incarnation: snapshot.incarnation(),
+            number: lock(&self.term).map(|(number, _)| number),
         }
     }
 }
@@ -50,8 +49,8 @@ impl WritePermits {
 impl WritePermit {
     /// The clock is read here, because a frozen process may run a write before its controller.
     pub fn is_valid(&self) -> bool {
-        lock(&self.permits.acting).is_some_and(|(incarnation, until)| {
-            incarnation == self.incarnation && self.permits.clock.now() <= until
+        lock(&self.permits.term).is_some_and(|(number, until)| {
+            Some(number) == self.number && self.permits.clock.now() <= until
         })
     }
 

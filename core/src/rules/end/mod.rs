@@ -61,6 +61,7 @@ impl<S: Scope> Reducer<'_, S> {
         }
         let reported = executor.worker().service.is_ghost;
         executor.lifecycle = Lifecycle::Ended { reported };
+        self.retain_pod(executor);
         // CLAIM: a queued pod never reached the scheduler, so it says nothing about capacity near
         // its volumes.
         if executor.node.is_none() && executor.seen().is_some() && !executor.is_queued() {

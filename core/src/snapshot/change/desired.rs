@@ -41,6 +41,7 @@ impl Reducer<'_> {
             self.shutdown = self.shutdown.max(Some(shutdown));
             // A shutdown is a complete desired state: no executors are wanted.
             self.desired_known = true;
+            self.end_retention();
         }
         if change.resume_after_halt {
             self.resume();

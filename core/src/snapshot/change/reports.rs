@@ -36,6 +36,7 @@ impl Reducer<'_> {
                     executor.set_pulling(reducer.now, pulling);
                 });
             }
+            ClusterMetric::LogInUse(is_in_use) => self.set_log_in_use(id, is_in_use),
             ClusterMetric::DiskLimit(bytes) => {
                 if self.config.group(&executor.group).more_disk.is_some() {
                     self.change(id, |_, executor| {

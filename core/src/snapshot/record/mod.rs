@@ -165,6 +165,12 @@ pub(crate) struct Extra {
     /// SPOT: the earliest time at which the cluster is known to end the executor.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ends_by: Option<Time>,
+    /// POOL: until when the finished pod stays, unless its log is in use.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retained_until: Option<Time>,
+    /// POOL: whether a client is reading the pod's log.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_log_in_use: bool,
     /// The claims that the pod uses or will use.
     pub claims: Vec<Name>,
     /// MORE: the extra resources that the executor is created with, beyond its template.

@@ -171,7 +171,8 @@ impl Executor {
         start_deadline: &StartDeadline,
     ) -> Option<WriteKind> {
         let due = self.needed_write(config, start_deadline)?;
-        if self.final_phase_deadline(config).is_some_and(|at| now < at) {
+        let not_before = self.final_phase_deadline(config).max(self.retained_until());
+        if not_before.is_some_and(|at| now < at) {
             return None;
         }
         let ready = match &self.write {

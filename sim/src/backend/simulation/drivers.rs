@@ -7,10 +7,10 @@ use crate::{
     search::FLEET,
 };
 use evenkeel::{
-    Fleet, GroupSpec, PodTemplate, Running,
+    Fleet, PodTemplate,
     backend::{BackendCluster, JobTemplate},
     core::{Group, Status, input::DesiredGroup},
-    runtime::Identity,
+    runtime::{GroupSpec, Identity, Running},
 };
 use futures::FutureExt as _;
 use std::sync::Arc;

@@ -36,8 +36,17 @@ impl Simulation {
             }
             Event::OwnersDropped(delay) => {
                 self.world.drop_owners();
-                self.set_fault_timer(delay, FaultTimer::RestoreOwner);
+                if !self.setup.protections.lifetime {
+                    self.set_fault_timer(delay, FaultTimer::RestoreOwner);
+                }
             }
+            Event::ControlPlaneDown(lasts) => {
+                self.apply_network_event(&Event::Outage(lasts));
+                self.start_fault(ClusterFault::ControllersStopped, Some(lasts));
+                self.on_control_plane_down(self.world.now().after(lasts));
+            }
+            Event::TimerDeleted => self.delete_timer(),
+            Event::OldDriverPodsDeleted => self.delete_old_driver_pods(),
             _ => match ClusterFault::from_event(event) {
                 Some((fault, duration)) => self.start_fault(fault, duration),
                 None => return false,

@@ -11,8 +11,14 @@ pub(super) use pods::OOM_DELAY;
 pub(super) use process::{CrashPoint, CrashTrigger};
 
 use super::{Simulation, network::ScheduledEvent};
-use crate::{cluster_fault::ClusterFault, test_case::Event};
-use evenkeel::{core::Span, fake::World};
+use crate::{
+    cluster_fault::ClusterFault,
+    test_case::{Event, Protections},
+};
+use evenkeel::{
+    core::Span,
+    fake::{Subject, World},
+};
 
 /// A scheduled follow-up to an injected fault.
 #[derive(Clone, Debug)]
@@ -27,12 +33,35 @@ pub(super) enum FaultTimer {
 
 impl Simulation {
     pub(super) fn apply_event(&mut self, event: &Event) {
+        self.note_fault(event);
         let is_applied = self.apply_network_event(event)
             || self.apply_cluster_event(event)
             || self.apply_pod_event(event)
             || self.apply_process_event(event)
             || self.apply_engine_event(event);
         assert!(is_applied, "no module applies {event:?}");
+    }
+
+    /// Tells the checks of the protections about a fault that may excuse their failure.
+    fn note_fault(&mut self, event: &Event) {
+        if event.kind().is_none()
+            || event.is_wanted()
+            || self.setup.protections == Protections::default()
+        {
+            return;
+        }
+        if let Event::Admission {
+            subject: Subject::Secrets,
+            ..
+        } = event
+        {
+            self.secret_history.refused_since = Some(self.world.now());
+        }
+        self.secret_history.is_disturbed |= !matches!(
+            event,
+            Event::Pod { .. } | Event::Report { .. } | Event::NodeLost { .. }
+        );
+        self.on_driver_disturbed();
     }
 
     pub(super) fn set_fault_timer(&mut self, delay: Span, timer: FaultTimer) {
@@ -46,7 +75,7 @@ impl Simulation {
             FaultTimer::End(fault) => self.end_fault(&fault),
             FaultTimer::SendEngineState(serial) => self.send_engine_state(serial),
             FaultTimer::RestoreOwner => {
-                if let Some(owner) = &self.requests.owner {
+                if let Some(owner) = &self.owner {
                     self.world.restore_owner(&self.setup.fleet, owner);
                 }
             }

@@ -115,7 +115,7 @@ impl Simulation {
         }
     }
 
-    pub(super) fn note_claims_lost(&mut self) {
+    pub(in crate::simulation) fn note_claims_lost(&mut self) {
         if let Some(checker) = &mut self.checker {
             checker.mark_claims_lost();
         }
@@ -138,7 +138,7 @@ impl Simulation {
         let newest = self
             .processes
             .last()
-            .map_or(1, |process| process.controller.snapshot().incarnation());
+            .map_or(1, |process| process.controller().snapshot().incarnation());
         let (name, id, group) = match foreign {
             ForeignPod::Executor {
                 ahead,
@@ -184,7 +184,7 @@ impl Simulation {
         let newest = self
             .processes
             .last()
-            .map(|process| process.controller.snapshot());
+            .map(|process| process.controller().snapshot());
         let incarnation = newest.map_or(1, |snapshot| snapshot.incarnation().max(1));
         let ids = newest.into_iter().flat_map(|snapshot| snapshot.executors());
         let ids = ids

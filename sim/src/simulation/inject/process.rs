@@ -42,7 +42,7 @@ impl Simulation {
             }
             Event::OwnerGone(restart_delay) => {
                 self.note_claims_lost();
-                let old = self.requests.owner.as_ref().map(|owner| owner.uid.clone());
+                let old = self.owner.as_ref().map(|owner| owner.uid.clone());
                 self.kill_newest();
                 if let Some(old) = old {
                     self.world.delete_owner(&old);
@@ -71,7 +71,7 @@ impl Simulation {
         true
     }
 
-    fn schedule_start(&mut self, delay: Span, in_new_pod: bool) {
+    pub(in crate::simulation) fn schedule_start(&mut self, delay: Span, in_new_pod: bool) {
         let at = self.world.now().after(delay);
         self.schedule(at, ScheduledEvent::Start { in_new_pod });
     }

@@ -27,6 +27,9 @@ impl World {
         };
         let field = |name| job.content.get(name).unwrap_or(&Value::Null);
         let (spec, status, now) = (field("spec"), field("status"), self.wall_second());
+        if spec["suspend"] == true {
+            return;
+        }
         let failed_at = &status["conditions"][0]["lastTransitionTime"];
         let (since, limit) = match (&status["startTime"], failed_at) {
             (Value::Null, _) => return self.set_job_status(&job, json!({"startTime": now})),

@@ -22,6 +22,7 @@
 //! to live. Nobody is authenticated.
 
 mod claims;
+mod fleet;
 mod jobs;
 mod leases;
 mod objects;

@@ -2,7 +2,7 @@
 
 use super::{ApiRequest, request::type_of, response::Reply};
 use crate::{
-    Answer, Api, World,
+    Admission, Answer, Api, Subject, World,
     audit::{Kind, Verb},
     objects::Object,
     refusal,
@@ -118,7 +118,23 @@ fn merge(target: &mut Value, patch: Value) {
     }
 }
 
-fn write(world: &mut World, kind: Kind, object: Object) -> Arc<Object> {
+/// Applies a mutating policy to the spec of a Job.
+fn mutate_job(spec: &mut Value, admission: Option<Admission>) {
+    match admission {
+        Some(Admission::TimeToLive(ttl)) => spec["ttlSecondsAfterFinished"] = json!(ttl.0 / 1000),
+        Some(Admission::MaxDeadline(max)) => {
+            let deadline = &mut spec["activeDeadlineSeconds"];
+            *deadline = json!(deadline.as_u64().map(|it| it.min(max.0 / 1000)));
+        }
+        Some(Admission::Suspends) => spec["suspend"] = json!(true),
+        _ => {}
+    }
+}
+
+fn write(world: &mut World, kind: Kind, mut object: Object) -> Arc<Object> {
+    if let (Kind::Jobs, Some(spec)) = (kind, object.content.get_mut("spec")) {
+        mutate_job(spec, world.admission(Subject::Jobs));
+    }
     let object = world.write_object(kind, object);
     if kind == Kind::Jobs {
         world.wake_job_controller(&object.metadata);

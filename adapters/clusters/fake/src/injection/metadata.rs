@@ -42,6 +42,13 @@ impl World {
         self.replace_owners(needs_owner, std::slice::from_ref(owner));
     }
 
+    /// Gives the pods and claims that only `from` owns to `to`, or to no owner.
+    pub fn move_dependents(&mut self, from: &OwnerReference, to: Option<&OwnerReference>) {
+        let is_selected =
+            |_, object: &Metadata| object.owner_references == std::slice::from_ref(from);
+        self.replace_owners(is_selected, to.cloned().as_slice());
+    }
+
     /// Returns whether objects have lost their owners since the last call.
     pub(crate) fn take_dropped_owners(&mut self) -> bool {
         std::mem::take(&mut self.overrides.dropped_owners)

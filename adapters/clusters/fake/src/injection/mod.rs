@@ -8,11 +8,13 @@ mod metadata;
 mod namespace;
 mod nodes;
 mod other_clients;
+mod policies;
 mod requests;
 mod restarts;
 mod restore;
 mod scheduling;
 
+pub use policies::{Admission, Subject};
 pub(super) use requests::RequestError;
 
 use super::{overrides::Stopping, world::World};

@@ -79,6 +79,7 @@ impl World {
                 let refused = refusal::not_permitted(client_name, (kind, verb, name), namespace);
                 Some(Fault::Answer(refused))
             }
+            None => self.policy_fault(kind, verb, name),
             fault => fault,
         };
         let mut api = self.client(client_name.clone(), fault.is_none());
@@ -124,16 +125,19 @@ impl World {
         };
     }
 
-    /// Before a fleet creates the pod in `manifest`, queues the fault of its group, unless another
-    /// fault is already queued.
+    /// Before a fleet creates the pod in `manifest`, queues the fault of its group or of its security
+    /// context, unless another fault is already queued.
     pub(crate) fn queue_group_fault(&mut self, manifest: &str) {
-        if self.overrides.group_faults.is_empty() || self.overrides.api_unreachable {
-            return;
-        }
-        let pod: Value = serde_json::from_str(manifest).unwrap_or_default();
-        let group = pod["metadata"]["labels"][labels::GROUP].as_str();
-        let fault = group.and_then(|group| self.overrides.group_faults.get(group));
-        if let Some(fault) = fault.cloned() {
+        let of_group = || {
+            let pod: Value = serde_json::from_str(manifest).ok()?;
+            let group = pod["metadata"]["labels"][labels::GROUP].as_str()?;
+            self.overrides.group_faults.get(group).cloned()
+        };
+        let of_group = (!self.overrides.group_faults.is_empty())
+            .then(of_group)
+            .flatten();
+        let fault = of_group.or_else(|| self.pod_security_fault(manifest));
+        if let Some(fault) = fault.filter(|_| !self.overrides.api_unreachable) {
             let create = (Kind::Pods, Verb::Create);
             let queued = self.overrides.next_faults.entry(create).or_default();
             if queued.is_empty() {

@@ -1,16 +1,16 @@
 //! Tracks which new executors replace one that failed on an avoided node (GROW-7). A cluster may
 //! choose a stricter node affinity for them.
 
-use evenkeel_core::{
-    ExecutorId, Group, Name, Snapshot,
+use crate::{
     output::{Cause, Notice},
+    snapshot::Snapshot,
+    types::{ExecutorId, Group},
 };
-use evenkeel_port::AvoidedNodes;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The failures on avoided nodes, and their replacements.
-#[derive(Default)]
-pub(crate) struct Replacements {
+#[derive(Clone, Debug, Default)]
+pub(super) struct Replacements {
     /// The number of such failures in each group that have no replacement yet.
     unreplaced: BTreeMap<Group, u64>,
     /// The replacements, so that a retried create gets the same affinity.
@@ -38,20 +38,15 @@ impl Replacements {
         }
     }
 
-    /// Returns how the pod of a new executor avoids `nodes`.
-    pub(super) fn avoidance(
-        &mut self,
-        executor: ExecutorId,
-        group: &Group,
-        nodes: Vec<Name>,
-    ) -> AvoidedNodes {
-        if nodes.is_empty() {
+    /// Returns whether a new executor is a replacement.
+    pub fn on_create(&mut self, executor: ExecutorId, group: &Group, snapshot: &Snapshot) -> bool {
+        if snapshot.excluded_nodes().next().is_none() {
             *self = Self::default();
         } else if let Some(count @ 1..) = self.unreplaced.get_mut(group)
             && self.executors.insert(executor)
         {
             *count -= 1;
         }
-        AvoidedNodes::new(nodes, self.executors.contains(&executor))
+        self.executors.contains(&executor)
     }
 }

@@ -1,10 +1,10 @@
 //! Commands and queries for a fleet's task. They share one channel, so they are handled in order.
 
-use crate::{Closed, Flight};
+use crate::{Closed, record::buffer::Flight};
 use evenkeel_core::{
-    Config, ExecutorId, Group, Name, Snapshot, Status, config::GroupConfig, observed::Input,
+    Config, Group, Snapshot, Status, config::GroupConfig, fleet::Event, observed::Input,
 };
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot};
 
 #[allow(
@@ -12,14 +12,8 @@ use tokio::sync::{mpsc, oneshot};
     reason = "nearly all messages are inputs, and they are short-lived"
 )]
 pub(crate) enum Message {
-    /// An input for the controller.
-    Input(Input),
-    /// The engine has lost this executor. Kill it after `within` unless it reconnects.
-    Lost {
-        executor: ExecutorId,
-        reason: Name,
-        within: Duration,
-    },
+    /// An event for the state machine.
+    Event(Event),
     /// The engine has dropped the fleet. Shut down, unless a shutdown has begun.
     Dropped,
     /// The engine has dropped its last handle, so it can make no more reports.
@@ -42,7 +36,7 @@ pub(crate) enum Message {
 
 impl From<Input> for Message {
     fn from(input: Input) -> Self {
-        Self::Input(input)
+        Self::Event(input.into())
     }
 }
 
