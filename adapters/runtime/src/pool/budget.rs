@@ -4,7 +4,7 @@
 //! their newest request, so every user can always get an equal share. Requests that have an
 //! executor are outside the budget, because the size of the pool bounds their number.
 
-use super::HireId;
+use super::steps::HireId;
 use evenkeel_core::Name;
 use std::collections::BTreeMap;
 

@@ -1,34 +1,12 @@
-//! What the pool knows about its fleet's groups, and the targets of groups with a `pool_size`.
+//! Applies changes of the fleet's groups to the pool, and sets the targets of groups with a
+//! `pool_size`.
 
-use super::{Pool, Refusal, State, Step, WaitReason};
-use evenkeel_core::{Group, Span, Time, config::PoolSize};
-use std::collections::BTreeMap;
+use super::{FleetView, GroupView, Pool, Refusal, State, Step};
+use evenkeel_core::{Group, Span, Time};
 
 /// How long the demand must stay below the target before the target is lowered. Without the delay,
 /// the replacement of each hired executor would be created and immediately deleted.
 const SCALE_DOWN_DELAY: Span = Span::seconds(10);
-
-/// The state of a fleet, as far as its pool needs it.
-#[derive(Clone, Debug, Default)]
-pub struct FleetView {
-    /// Whether this driver holds the Lease and is not shutting down.
-    pub may_scale: bool,
-    /// The groups that are pools.
-    pub groups: BTreeMap<Group, GroupView>,
-}
-
-/// The settings and state of a pool group.
-#[derive(Clone, Debug, Default)]
-pub struct GroupView {
-    /// The current target.
-    pub target: u64,
-    /// Set if the target follows the demand.
-    pub size: Option<PoolSize>,
-    /// The time limit of a hire.
-    pub max_hire: Option<Span>,
-    /// Why the fleet creates no executors for this group, if that is so.
-    pub obstacle: Option<WaitReason>,
-}
 
 impl Pool {
     /// Updates the pool's view of its fleet. Refuses the requests for groups that are no longer

@@ -1,6 +1,6 @@
 //! How recent hires ended, for clients that were disconnected at the time.
 
-use super::EndReason;
+use super::steps::EndReason;
 use evenkeel_core::{ExecutorId, Name, output::Notice};
 use std::collections::{BTreeMap, VecDeque};
 

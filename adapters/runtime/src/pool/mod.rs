@@ -15,6 +15,7 @@ pub mod budget;
 mod demand;
 mod ends;
 mod executors;
+mod inputs;
 mod queue;
 mod requests;
 mod stats;
@@ -22,16 +23,13 @@ mod steps;
 #[cfg(test)]
 mod tests;
 
-pub use demand::{FleetView, GroupView};
+pub use inputs::{Ask, FleetView, GroupView, Standby, Terms};
 pub use stats::{PoolGroupStats, PoolStats, PoolUserStats};
-pub use steps::{EndReason, Refusal, Step, Wait, WaitReason};
+pub use steps::{EndReason, HireId, Refusal, Step, Versions, Wait, WaitReason};
 
 use ends::Ends;
 use evenkeel_core::{ExecutorId, Group, Name, Span, Time, output::Notice};
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How long hired executors are kept after their client's connection closes.
 pub const RETURN: Span = Span::seconds(5);
@@ -48,50 +46,6 @@ const SILENCE_TIMEOUT: Span = Span::seconds(60);
 const START_TIMEOUT: Span = Span::seconds(20);
 /// How long an executor has to confirm its arguments.
 const CONFIRM_TIMEOUT: Span = Span::seconds(5);
-
-/// The id of a request for executors, in order of arrival. A request lasts as long as its
-/// connection.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct HireId(pub u64);
-
-/// Software versions by name, such as `python` and `3.12`.
-pub type Versions = Arc<BTreeMap<String, String>>;
-
-/// A client's request for executors.
-#[derive(Clone, Debug)]
-pub struct Ask {
-    /// The user that the client belongs to.
-    pub user: Name,
-    /// Maximum number of executors that this user may hold across all requests.
-    pub limit: Option<u64>,
-    /// The group of the new executors.
-    pub group: Group,
-    /// The number of new executors requested.
-    pub count: u64,
-    /// Executors that the client hired over an earlier connection and wants to reclaim.
-    pub keep: BTreeSet<ExecutorId>,
-}
-
-/// The optional parts of a request.
-#[derive(Clone, Debug, Default)]
-pub struct Terms {
-    /// The client's name for the request, which is the same on each of its connections. A request
-    /// with a key is resumable: its executors are reserved before they start.
-    pub key: Option<Name>,
-    /// The versions that executors must have, if they state them.
-    pub versions: Versions,
-    /// How long the request may wait for executors.
-    pub timeout: Option<Span>,
-}
-
-/// What a waiting executor states about itself.
-#[derive(Clone, Debug, Default)]
-pub struct Standby {
-    /// The versions of its software.
-    pub versions: Versions,
-    /// Whether it runs its arguments only after the pool has accepted its confirmation.
-    pub confirms: bool,
-}
 
 #[derive(Debug)]
 struct Member {

@@ -1,11 +1,19 @@
 //! The outputs of a [`Pool`](super::Pool).
 
-use super::{HireId, Versions};
 use evenkeel_core::{
     ExecutorId, Group, Span,
     input::{EngineReport, KillReason},
     output::Notice,
 };
+use std::{collections::BTreeMap, sync::Arc};
+
+/// The id of a request for executors, in order of arrival. A request lasts as long as its
+/// connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct HireId(pub u64);
+
+/// Software versions by name, such as `python` and `3.12`.
+pub type Versions = Arc<BTreeMap<String, String>>;
 
 /// An operation that the caller must perform for the pool. Steps must be performed in order.
 #[derive(Clone, Debug, PartialEq)]

@@ -2,6 +2,7 @@
 
 use super::{executors::lost_notice, *};
 use evenkeel_core::{config::PoolSize, input::KillReason, output::Cause};
+use std::sync::Arc;
 
 fn id(sequence: u32) -> ExecutorId {
     ExecutorId::new(1, sequence)

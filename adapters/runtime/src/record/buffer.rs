@@ -1,6 +1,6 @@
 //! An in-memory buffer for the most recent part of a flight record.
 
-use super::{flight::write_json_line, redact::write_redacted};
+use super::{redact::write_redacted, write_json_line};
 use evenkeel_core::{Controller, flight::Head};
 use std::{
     io::{self, Write},

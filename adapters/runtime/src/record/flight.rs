@@ -1,6 +1,6 @@
 //! Writes flight records as JSON lines while a fleet runs, and replays them.
 
-use super::{buffer::RecordBuffer, delta::LastStatus, redact::write_redacted};
+use super::{buffer::RecordBuffer, delta::LastStatus, redact::write_redacted, write_json_line};
 use evenkeel_core::{
     Config, Controller, Group, Output, Time,
     config::GroupConfig,
@@ -190,12 +190,6 @@ impl Recorder {
         let flushed = sink.flush();
         flushed.inspect_err(|_| self.sink = None)
     }
-}
-
-pub(crate) fn write_json_line(mut writer: impl Write, value: &impl Serialize) -> io::Result<()> {
-    let mut line = serde_json::to_vec(value)?;
-    line.push(b'\n');
-    writer.write_all(&line)
 }
 
 /// The result of a successful replay.

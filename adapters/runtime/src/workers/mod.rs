@@ -8,8 +8,9 @@ mod state;
 pub use error::{Attempt, TaskError, TaskErrorKind};
 
 use self::{
-    monitor::Activity,
-    state::{Interruption, PendingCause, State, Ticket},
+    monitor::{Activity, Shared},
+    queue::Ticket,
+    state::{Interruption, PendingCause, State},
 };
 use crate::{
     Running,
@@ -43,13 +44,6 @@ pub struct Workers<C> {
     shared: Arc<Shared<C>>,
     group: Option<Group>,
     max_attempts: usize,
-}
-
-struct Shared<C> {
-    state: Mutex<State<C>>,
-    /// Wakes the monitor to look up the executors that have connected.
-    connected: Notify,
-    activity: Activity,
 }
 
 impl<C: Send + 'static> Workers<C> {

@@ -1,6 +1,6 @@
 //! The background task that applies a fleet's events and status to the state of [`Workers`](super::Workers).
 
-use super::{Shared, TaskErrorKind, state::State};
+use super::{error::TaskErrorKind, state::State};
 use crate::{Event, Handle};
 use evenkeel_core::{
     Group, Status, Time,
@@ -30,6 +30,14 @@ const TICK: Duration = Duration::from_millis(250);
 /// autoscaler's timeouts are late by at most that fraction.
 const QUIET_FRACTION: u32 = 8;
 const MAX_TICK: Duration = Duration::from_secs(2);
+
+/// The state that the monitor shares with every clone of [`Workers`](super::Workers).
+pub(super) struct Shared<C> {
+    pub state: Mutex<State<C>>,
+    /// Wakes the monitor to look up the executors that have connected.
+    pub connected: Notify,
+    pub activity: Activity,
+}
 
 /// Tells the monitor about changes of the tasks. It wakes the monitor at most once per tick.
 #[derive(Default)]

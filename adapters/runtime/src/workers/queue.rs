@@ -1,12 +1,14 @@
 //! The waiting tasks, the available executors and the load, for each group and for the whole fleet.
 
-use super::state::Ticket;
 use crate::autoscale::{Autoscaler, Load};
 use evenkeel_core::{ExecutorId, Group, Time};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
 };
+
+/// Identifies a task, and is its position in the queue for every attempt.
+pub(super) type Ticket = u64;
 
 #[derive(Default)]
 pub(super) struct Queue {

@@ -3,7 +3,10 @@
 //! The results of reports are ignored. A report fails only after the fleet has ended, and the monitor
 //! then closes this state.
 
-use super::{TaskErrorKind, queue::Queues};
+use super::{
+    error::TaskErrorKind,
+    queue::{Queues, Ticket},
+};
 use crate::{Disruption, Handle};
 use evenkeel_core::{ExecutorId, Group, Name, output::Cause};
 use std::{
@@ -21,9 +24,6 @@ const RECONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A map with a fixed hasher, so that a simulated run drops its connections in the same order.
 type Map<K, V> = HashMap<K, V, BuildHasherDefault<DefaultHasher>>;
-
-/// Identifies a task, and is its position in the queue for every attempt.
-pub(super) type Ticket = u64;
 
 /// The cause of an executor's loss, which becomes known after its connection has failed. It is set
 /// to `None` if no cause will follow.
