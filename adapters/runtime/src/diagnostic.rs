@@ -1,7 +1,6 @@
 //! The diagnostics that a fleet emits for its operator, and their wording.
 
-use super::reporting::pending_reasons::ReasonSummary;
-use crate::{explanations, status_lines};
+use crate::{explanations, reason_summary::ReasonSummary, status_lines};
 use evenkeel_api::{pod::OwnerReference, quantity::binary};
 use evenkeel_core::{
     ConfigError, ExecutorId, Group, Name, Span,

@@ -1,5 +1,6 @@
 //! What each status reason and finding means, and its remedy. docs/operating.md has the details.
 
+use crate::variant_names::variant_name;
 use evenkeel_core::{
     output::Why,
     plan::{FallbackReason, Finding, InUse, MemoryRefusal, Problem, Reason, RefusedMemory, Unmet},
@@ -43,9 +44,8 @@ pub fn problem(problem: &Problem) -> (String, &'static str) {
         ),
         Problem::OwnerNotSet { why } => (
             format!(
-                "some pods or claims have no owner, and it cannot be added ({}), so they would \
-                 outlive it",
-                crate::status_lines::failure(why)
+                "some pods or claims have no owner, and it cannot be added ({why}), so they would \
+                 outlive it"
             ),
             "allow the driver to get the owner and to patch pods and persistentvolumeclaims, and \
              check that no admission policy removes ownerReferences",
@@ -417,7 +417,6 @@ pub const fn rule(why: Why) -> &'static str {
 
 /// Returns all reasons and all findings, each as its JSON name with its explanation and remedy.
 pub fn all_explanations() -> [Vec<(String, (&'static str, &'static str))>; 2] {
-    use crate::json::variant_name;
     let findings = findings();
     let findings = findings
         .iter()

@@ -1,260 +1,34 @@
-//! The engine's interface to a running fleet: a handle for commands and queries, a stream of
-//! events, and a future for completion.
+//! The engine's interface for commands and queries to a running fleet.
 
 use super::{
     clock::Clock,
-    diagnostic::{Diagnostic, Warning},
     drop_guard::{DropGuard, Ownership},
-    groups::desired::{DesiredState, GroupError},
+    error::{Closed, ScaleError},
+    groups::desired::DesiredState,
     lease::numbers::Numbers,
     message::Message,
     pool_pods::PoolPods,
     published::Published,
     reporting::pending_reasons::PendingReasons,
 };
-use crate::Internals;
 use evenkeel_core::{
-    ActionId, ExecutorId, Group, ID_PART_MAX, Name, Status,
+    ExecutorId, Group, ID_PART_MAX, Name, Status,
     input::{DesiredChange, EngineReport, KillReason, Shutdown},
-    observed::{Input, Outcome},
-    output::{Action, Cause, Notice},
+    observed::Input,
+    output::Cause,
 };
-use evenkeel_port::Cluster;
-use futures_util::{
-    FutureExt, Stream,
-    future::{BoxFuture, Shared},
+use evenkeel_port::{
+    Cluster,
+    util::{lock, wall_clock},
 };
 use serde::Deserialize;
 use std::{
     collections::BTreeMap,
     fmt,
-    pin::Pin,
     sync::{Arc, Mutex},
-    task::{Context, Poll},
     time::Duration,
 };
-use tokio::{
-    sync::mpsc,
-    task::{AbortHandle, JoinHandle},
-};
-
-/// A running fleet. Dropping it deletes the executors, unless they are
-/// [meant to outlive the driver](crate::FleetBuilder::on_drop).
-#[derive(Debug)]
-pub struct Running {
-    /// Changes targets, reports on executors, and reads the status.
-    pub handle: Handle,
-    /// The fleet's events. Every notice is delivered exactly once, in order.
-    pub events: Events,
-    end: Completion,
-    task: AbortHandle,
-}
-
-/// A future for the fleet's result, which any number of tasks can await.
-type Completion = Shared<BoxFuture<'static, Result<(), RunError>>>;
-
-impl Running {
-    pub(super) fn new(
-        handle: Handle,
-        events: Events,
-        task: JoinHandle<Result<(), RunError>>,
-    ) -> Self {
-        let abort_handle = task.abort_handle();
-        let end = task.map(|ended| {
-            ended.unwrap_or_else(|error| Err(RunError::Panicked(panic_message(error))))
-        });
-        Self {
-            handle,
-            events,
-            end: end.boxed().shared(),
-            task: abort_handle,
-        }
-    }
-
-    /// Cancels the fleet's task without a shutdown, so that a simulation can crash a driver.
-    #[doc(hidden)]
-    pub fn abort(&self) {
-        self.task.abort();
-    }
-
-    /// Waits until the fleet has ended, after a [`Handle::shutdown`]. Cancellation-safe.
-    ///
-    /// After a crash, the shutdown first waits for the previous driver's lease to expire. If another
-    /// driver is alive and holds the lease, its executors stay, and the fleet ends with the warning
-    /// [`LeftToOtherDriver`](crate::Diagnostic::LeftToOtherDriver).
-    ///
-    /// # Errors
-    /// Fails if the controller stopped for a reason other than a shutdown.
-    pub async fn finished(&mut self) -> Result<(), RunError> {
-        self.end.clone().await
-    }
-
-    /// Splits the fleet into its parts, so that one task can read events while another waits for
-    /// completion. The future behaves like [`finished`](Self::finished).
-    pub fn split(
-        self,
-    ) -> (
-        Handle,
-        Events,
-        impl Future<Output = Result<(), RunError>> + Send + 'static,
-    ) {
-        (self.handle, self.events, self.end)
-    }
-}
-
-fn panic_message(error: tokio::task::JoinError) -> String {
-    if !error.is_panic() {
-        return "the task was aborted".to_owned();
-    }
-    let payload = error.into_panic();
-    let text = payload.downcast_ref::<&str>().map(ToString::to_string);
-    text.or_else(|| payload.downcast_ref::<String>().cloned())
-        .unwrap_or_else(|| "no message".to_owned())
-}
-
-/// An event emitted by a running fleet. `Display` gives one line for a log, whose wording may change.
-#[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
-pub enum Event {
-    /// A notice for the engine, for example that an executor started or was lost.
-    Notice(Notice),
-    /// A write to the cluster is starting. Emitted only with
-    /// [`FleetBuilder::emit_actions`](super::FleetBuilder::emit_actions).
-    Action {
-        /// The action's id, repeated in the matching [`Event::Answer`].
-        id: ActionId,
-        /// The write to perform.
-        action: Action,
-    },
-    /// The result of a write to the cluster. Emitted only with
-    /// [`FleetBuilder::emit_actions`](super::FleetBuilder::emit_actions).
-    Answer {
-        /// The id of the matching [`Event::Action`].
-        id: ActionId,
-        /// Whether the write took effect, as far as that is known.
-        outcome: Outcome,
-    },
-    /// A diagnostic for the operator, for example that the connection to the cluster failed or
-    /// recovered. To match on it, use [`Event::warning`] or [`Event::diagnostic`].
-    Trouble(Warning),
-}
-
-impl Event {
-    /// Returns the warning that this event carries, or `None` for any other event.
-    #[must_use]
-    pub fn warning(&self) -> Option<&Warning> {
-        match self {
-            Self::Trouble(warning) => Some(warning),
-            _ => None,
-        }
-    }
-
-    /// Returns the diagnostic of a [warning](Self::warning), or `None` for any other event.
-    #[must_use]
-    pub fn diagnostic(&self) -> Option<&Diagnostic> {
-        self.warning()?.diagnostic()
-    }
-}
-
-impl fmt::Display for Event {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Notice(notice) => notice.fmt(f),
-            Self::Action { id, action } => write!(f, "action {}: {action}", id.0),
-            Self::Answer { id, outcome } => {
-                let problem = crate::status_lines::outcome_error(outcome);
-                write!(
-                    f,
-                    "action {}: {}",
-                    id.0,
-                    problem.as_deref().unwrap_or("done")
-                )
-            }
-            Self::Trouble(warning) => warning.fmt(f),
-        }
-    }
-}
-
-/// The fleet's events, in order: a `Stream` that ends when the fleet has ended.
-#[derive(Debug)]
-pub struct Events {
-    pub(super) receiver: mpsc::UnboundedReceiver<Event>,
-    pub(super) _ownership: Ownership,
-}
-
-impl Events {
-    /// Waits for the next event. Returns `None` once the fleet has ended. Cancellation-safe.
-    pub async fn recv(&mut self) -> Option<Event> {
-        self.receiver.recv().await
-    }
-
-    /// Returns the next event if one is already queued, without waiting.
-    pub fn try_recv(&mut self) -> Option<Event> {
-        self.receiver.try_recv().ok()
-    }
-}
-
-impl Stream for Events {
-    type Item = Event;
-
-    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Event>> {
-        self.receiver.poll_recv(context)
-    }
-}
-
-/// Why the controller of a fleet stopped.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum RunError {
-    /// The controller or an adapter panicked, which is a bug. The executors keep running until
-    /// the next driver adopts them, or they expire.
-    #[error("evenkeel panicked (this is a bug): {0}")]
-    Panicked(String),
-    /// The cluster allows no [owner](crate::FleetBuilder::owner) that ends with this driver, so the
-    /// fleet has not started. The message names the remedies.
-    #[error("{0}")]
-    NoOwner(String),
-    /// The shutdown has reached the limit that the driver or the command has set.
-    #[error("{0}")]
-    Abandoned(&'static str),
-}
-
-/// The error returned when the fleet has already ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the fleet has ended")]
-pub struct Closed;
-
-/// Why a group can't be scaled.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum ScaleError {
-    /// The fleet has ended.
-    #[error(transparent)]
-    Closed(#[from] Closed),
-    /// The group does not exist. Add it first, for example with [`Handle::update`].
-    #[error("there is no group {0:?}")]
-    NoSuchGroup(String),
-    /// The target exceeds the number of available executor ids.
-    #[error("target {0} is too large; it must be an integer from 0 to {ID_PART_MAX}")]
-    TooLarge(u64),
-}
-
-/// Why a group can't be added.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum AddError {
-    /// The fleet has ended.
-    #[error(transparent)]
-    Closed(#[from] Closed),
-    /// The group is invalid.
-    #[error(transparent)]
-    Group(#[from] GroupError),
-}
-
-/// The fleet ended before the awaited status was reached.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the fleet ended before reaching the awaited status")]
-pub struct NotReached;
+use tokio::sync::mpsc;
 
 /// Default time that an executor reported as failed is given to exit by itself. A kubelet takes a
 /// second or two to report an exit.
@@ -285,8 +59,8 @@ impl From<Disruption> for Cause {
     }
 }
 
-/// Clones of a handle control the same fleet. They do not keep it running once its [`Running`] is
-/// [dropped](crate::FleetBuilder::on_drop).
+/// Clones of a handle control the same fleet. They do not keep it running once its
+/// [`Running`](crate::Running) is [dropped](crate::FleetBuilder::on_drop).
 #[derive(Clone)]
 pub struct Handle {
     pub(super) fleet: Name,
@@ -322,11 +96,12 @@ impl Handle {
     /// # Errors
     /// Fails if the fleet has ended, the group does not exist, or the target is too large.
     pub fn scale(&self, group: impl Into<Group>, target: u64) -> Result<(), ScaleError> {
-        Internals(self).scale_with_removals(group.into(), Some(target), DesiredChange::default())
+        self.update_with_target(group.into(), Some(target), DesiredChange::default())
     }
 
     /// Reports that an executor has connected or reconnected to the engine. If the executor is
-    /// already being deleted, the engine receives [`Notice::Refuse`].
+    /// already being deleted, the engine receives
+    /// [`Notice::Refuse`](evenkeel_core::output::Notice::Refuse).
     ///
     /// # Errors
     /// The fleet has ended.
@@ -352,7 +127,8 @@ impl Handle {
         self.send_input(Input::from(EngineReport::Idle { executor, keep }))
     }
 
-    /// Reports that an executor has finished its work after [`Notice::Drain`] and can be deleted.
+    /// Reports that an executor has finished its work after
+    /// [`Notice::Drain`](evenkeel_core::output::Notice::Drain) and can be deleted.
     /// Call this immediately for an executor that has no work or is not connected; otherwise it is
     /// deleted only after 5 minutes, and never while it is [busy](Self::busy).
     ///
@@ -388,6 +164,31 @@ impl Handle {
         let mut change = DesiredChange::default();
         edit(&mut change);
         self.update(change)
+    }
+
+    /// Submits `change` together with the group's new target, if there is one.
+    fn update_with_target(
+        &self,
+        group: Group,
+        target: Option<u64>,
+        mut change: DesiredChange,
+    ) -> Result<(), ScaleError> {
+        if let Some(target) = target.filter(|target| *target > u64::from(ID_PART_MAX)) {
+            return Err(ScaleError::TooLarge(target));
+        }
+        let mut desired = lock(&self.desired);
+        let Some(desired_group) = desired.groups.get(&group) else {
+            return Err(ScaleError::NoSuchGroup(group.to_string()));
+        };
+        if let Some(target) = target {
+            let mut desired_group = desired_group.clone();
+            desired_group.target = target;
+            desired
+                .origins
+                .record_set(&group, wall_clock(&*self.cluster));
+            change.groups.insert(group, desired_group);
+        }
+        Ok(self.change(&mut desired, change)?)
     }
 
     /// Records `change` and sends it to the controller. The caller holds the lock, so changes are
@@ -426,3 +227,10 @@ mod reports;
 
 mod executors;
 mod lifecycle;
+
+mod config;
+mod targets;
+
+mod groups;
+
+pub(super) mod internals;

@@ -3,15 +3,17 @@
 use crate::{
     Diagnostic, Warning,
     status::{GroupView, ProblemView},
+    variant_names::{error_name, snake_case, to_json},
 };
 use evenkeel_core::{
     ActionId, ExecutorId, Status, ends,
-    input::Failure,
     output::{Action, Notice},
 };
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
+
+pub use crate::variant_names::variant_name;
 
 /// Converts a notice to JSON. The key `notice` holds its kind (`started`, `lost`, …), and its
 /// fields are at the same level.
@@ -101,24 +103,6 @@ pub fn status(status: &Status) -> Value {
     json!({"at_target": status.at_target, "findings": status.findings, "problems": problems, "groups": groups})
 }
 
-/// Returns the name that an enum variant has in JSON.
-pub fn variant_name(value: &impl Serialize) -> String {
-    match to_json(value) {
-        Value::String(name) => name,
-        Value::Object(map) => map.into_iter().next().unwrap_or_default().0,
-        other => other.to_string(),
-    }
-}
-
-/// Returns the name that a kind of failure has in JSON, such as `timed_out`.
-pub(crate) fn error_name(failure: &Failure) -> String {
-    snake_case(&variant_name(failure))
-}
-
-fn to_json(value: &impl Serialize) -> Value {
-    serde_json::to_value(value).expect("the value should serialize to JSON")
-}
-
 /// Flattens an enum value into one object, with the variant's name under the key `name` and its
 /// fields at the same level.
 fn flatten(name: &str, value: &impl Serialize) -> Value {
@@ -132,18 +116,6 @@ fn flatten(name: &str, value: &impl Serialize) -> Value {
     };
     object.insert(name.to_owned(), snake_case(&variant).into());
     Value::Object(object)
-}
-
-/// Converts a variant name to snake case, such as `MarkFinished` to `mark_finished`.
-fn snake_case(variant: &str) -> String {
-    let mut snake = String::new();
-    for c in variant.chars() {
-        if c.is_ascii_uppercase() && !snake.is_empty() {
-            snake.push('_');
-        }
-        snake.push(c.to_ascii_lowercase());
-    }
-    snake
 }
 
 #[cfg(test)]

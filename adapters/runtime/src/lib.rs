@@ -12,10 +12,11 @@ mod clock;
 mod credentials;
 mod diagnostic;
 mod drop_guard;
+mod error;
+mod event;
 pub mod explanations;
 mod group_filter;
 mod groups;
-mod internals;
 pub mod json;
 mod lease;
 mod message;
@@ -24,40 +25,39 @@ pub mod pool;
 mod pool_pods;
 mod published;
 mod query;
+mod reason_summary;
 mod record;
 mod reporting;
+mod running;
 pub mod status;
 pub mod status_lines;
 mod task;
 #[cfg(feature = "tokens")]
 pub mod token;
+mod variant_names;
 mod workers;
 
 pub use builder::{Fleet, FleetBuilder, StartError};
 pub use diagnostic::{Budget, Diagnostic, Operation, Warning};
-pub use groups::{GroupSpec, desired::GroupError};
-pub use handle::{
-    AddError, Closed, Disruption, Event, Events, Handle, NotReached, RunError, Running, ScaleError,
-    wait::WaitError,
-};
+pub use error::{AddError, Closed, GroupError, NotReached, RunError, ScaleError};
+pub use event::{Event, Events};
+pub use groups::GroupSpec;
+pub use handle::{Disruption, Handle, wait::WaitError};
 pub use lease::identity::Identity;
+pub use reason_summary::ReasonSummary;
 pub use record::{
     buffer::Flight,
     flight::{ReplayError, Replayed, Sink, is_record, replay},
 };
-pub use reporting::pending_reasons::ReasonSummary;
+pub use running::Running;
 pub use workers::{Attempt, TaskError, TaskErrorKind, Workers};
 
 // The other crates of Evenkeel use these. The crate `evenkeel` does not export them.
 pub use self::{
     credentials::{Credentials, SECRET_ENV_VAR},
-    groups::{request::RequestMaker, rolls::as_said},
-    handle::kill_requests,
-    internals::Internals,
-    lease::{
-        LeaseKeeper, LeaseStep, always_ours, checkpoint::memory_of, keeper_of,
-        saved_targets::kept_targets,
-    },
+    groups::{request::RequestMaker, rolls::as_said, saved_targets::kept_targets},
+    handle::{internals::Internals, kill_requests},
+    lease::{LeaseKeeper, LeaseStep, always_ours, checkpoint::memory_of, keeper_of},
     pod_names::with_default_pod_names,
     pool_pods::PodRetention,
     record::{

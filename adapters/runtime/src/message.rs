@@ -1,6 +1,6 @@
 //! Commands and queries for a fleet's task. They share one channel, so they are handled in order.
 
-use crate::{Closed, record::buffer::Flight};
+use crate::{error::Closed, record::buffer::Flight};
 use evenkeel_core::{
     Config, Group, Snapshot, Status, config::GroupConfig, fleet::Event, observed::Input,
 };

@@ -1,10 +1,12 @@
 //! The methods of [`Handle`] that query a fleet's status.
 
 use super::{
-    handle::{Closed, Handle},
+    error::Closed,
+    handle::Handle,
     message::{Message, query},
+    reason_summary::Reasons,
     record::buffer::Flight,
-    reporting::{costs, pending_reasons::Reasons},
+    reporting::costs,
 };
 use crate::{
     Internals,

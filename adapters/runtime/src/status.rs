@@ -1,6 +1,6 @@
 //! The fleet status as one serializable value.
 
-use crate::{ReasonSummary, explanations, json::variant_name, pool::PoolStats};
+use crate::{ReasonSummary, explanations, pool::PoolStats, variant_names::variant_name};
 use evenkeel_core::{
     Group, Name, Spent, Status, Time,
     input::Shutdown,

@@ -3,81 +3,16 @@
 //! changes made at runtime.
 
 use super::{GroupSpec, desired::DesiredState};
-use crate::{
-    handle::{AddError, Closed, Handle},
-    message::Message,
-};
-use evenkeel_core::{
-    Config, Group, Span,
-    config::GroupConfig,
-    defaults,
-    input::{DesiredChange, DesiredGroup},
-};
-use evenkeel_port::{
-    template::{CLAIM_PATH, Template, merge::merge},
-    util::lock,
-};
+use evenkeel_core::{Group, Span, config::GroupConfig, defaults, input::DesiredGroup};
+use evenkeel_port::template::{CLAIM_PATH, Template, merge::merge};
 
 /// Returns `after` if it differs from `before`, otherwise `current`.
 fn changed_or_current<T: PartialEq>(before: &T, after: T, current: T) -> T {
     if *before == after { current } else { after }
 }
 
-/// # Change the config
-impl Handle {
-    /// Applies the difference between two versions of a group's spec. Values that are equal in both
-    /// keep their current value, for example a target that was set at runtime. The group is added
-    /// if it does not exist.
-    ///
-    /// # Errors
-    /// Fails if the fleet has ended or the group is invalid.
-    pub fn amend_group(
-        &self,
-        group: impl Into<Group>,
-        before: &GroupSpec,
-        after: GroupSpec,
-    ) -> Result<(), AddError> {
-        let (group, mut desired) = (group.into(), lock(&self.desired));
-        let configured = after.target;
-        let spec = match desired.groups.get(&group) {
-            Some(desired_group) => merge_spec(&desired, &group, desired_group, before, after),
-            None => after,
-        };
-        self.put_group(&mut desired, group.clone(), spec, DesiredChange::default())?;
-        desired.origins.configure(group, configured);
-        Ok(())
-    }
-
-    /// Updates the fleet's config. Per-group config is ignored (use
-    /// [`set_group`](Self::set_group)), as are settings that cannot change at runtime (see
-    /// [`Config::for_running`]). An invalid value is applied with a
-    /// [warning](crate::Diagnostic::InvalidConfig), so call [`Config::validate`] first.
-    ///
-    /// # Errors
-    /// The fleet has ended.
-    pub fn configure(&self, config: Config) -> Result<(), Closed> {
-        let mut desired = lock(&self.desired);
-        let current = &mut desired.requests_mut().config;
-        let mut config = config.for_running(current);
-        config.groups.clone_from(&current.groups);
-        config.other_groups.clone_from(&current.other_groups);
-        current.clone_from(&config);
-        for (group, group_config) in &mut config.groups {
-            *group_config = desired.rolls.apply_to_config(group, group_config.clone());
-        }
-        self.send(Message::Config(Box::new(config)))?;
-        // The controller applies a new config on its next input, so send an empty change.
-        self.change(&mut desired, DesiredChange::default())
-    }
-
-    /// Sets the name of the main container for groups added through the control API. With `None`,
-    /// each group's template determines it.
-    pub fn set_main_container(&self, name: Option<String>) {
-        lock(&self.desired).main_container = name;
-    }
-}
-
-fn merge_spec(
+/// Returns the spec that applies the changes from `before` to `after` to an existing group.
+pub(crate) fn merge_spec(
     desired: &DesiredState,
     group: &Group,
     desired_group: &DesiredGroup,
@@ -107,11 +42,7 @@ fn merge_spec(
 }
 
 /// Returns the `current` template with the changes from `before` to `after` applied.
-pub(crate) fn merge_template(
-    before: &Template,
-    after: Template,
-    current: Option<&Template>,
-) -> Template {
+fn merge_template(before: &Template, after: Template, current: Option<&Template>) -> Template {
     let Some(current) = current.filter(|current| current.hash() != before.hash()) else {
         return after;
     };
@@ -169,4 +100,20 @@ fn merge_fallbacks(
     };
     let fallbacks = after.fallbacks.iter().flatten();
     fallbacks.enumerate().map(merge_one).collect()
+}
+
+/// Returns the group's fallbacks for a new primary template, so that each differs from `template`
+/// in the same way as it differed from the previous one.
+pub(crate) fn rebased_fallbacks(
+    desired: &DesiredState,
+    group: &Group,
+    template: &Template,
+) -> Vec<(Span, Template)> {
+    let mut fallbacks = desired.fallbacks(group);
+    if let Some(primary) = desired.template(group) {
+        for (_, fallback) in &mut fallbacks {
+            *fallback = merge_template(primary, fallback.clone(), Some(template));
+        }
+    }
+    fallbacks
 }

@@ -2,8 +2,13 @@
 //! controller receives each change later, on another thread, so a template is stored here before
 //! any change that refers to it is sent.
 
-use super::{amend::merge_template, request::RequestMaker, rolls::Rolls, targets::TargetOrigins};
-use crate::RunError;
+use super::{
+    request::RequestMaker,
+    rolls::Rolls,
+    saved_targets::SavedTargets,
+    targets::{TargetOrigins, TargetsStamp},
+};
+use crate::error::{GroupError, RunError};
 use evenkeel_core::{
     ExecutorId, Group, Span, Status,
     config::{Fallback, GroupConfig},
@@ -11,7 +16,7 @@ use evenkeel_core::{
     input::{DesiredChange, DesiredGroup, Shutdown},
 };
 use evenkeel_port::template::{
-    CLAIM_PATH, ClaimPathError, PodTemplate, Template, Templates, names::is_label_value,
+    CLAIM_PATH, PodTemplate, Template, Templates, names::is_label_value,
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -56,24 +61,6 @@ pub(crate) struct DesiredState {
     pub is_abandoned: bool,
     /// Why the fleet could not start.
     pub failure: Option<RunError>,
-}
-
-/// Why a group is invalid.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum GroupError {
-    /// The group's name is not a valid label value.
-    #[error(
-        "{0:?} is not a valid group name: it must be a label value (at most 63 of a-z, A-Z, 0-9, \
-         -, _ and ., with a letter or digit at both ends)"
-    )]
-    Name(String),
-    /// The builder has two groups with this name.
-    #[error("there are two groups named {0:?}")]
-    Duplicate(Group),
-    /// The group's pods cannot mount their claims at the configured path.
-    #[error("group {0}: claims.path: {1}")]
-    ClaimPath(Group, #[source] ClaimPathError),
 }
 
 impl DesiredState {
@@ -243,16 +230,19 @@ impl DesiredState {
         known.collect()
     }
 
-    /// Returns the group's fallbacks for a new primary template, so that each differs from `template`
-    /// in the same way as it differed from the previous one.
-    pub fn rebased_fallbacks(&self, group: &Group, template: &Template) -> Vec<(Span, Template)> {
-        let mut fallbacks = self.fallbacks(group);
-        if let Some(primary) = self.template(group) {
-            for (_, fallback) in &mut fallbacks {
-                *fallback = merge_template(primary, fallback.clone(), Some(template));
-            }
-        }
-        fallbacks
+    /// Identifies [`Self::targets_to_save`], at a cost that does not depend on their number.
+    pub fn targets_stamp(&self) -> TargetsStamp {
+        self.origins.stamp(self.owner_uid(), self.shutdown)
+    }
+
+    /// See [`TargetOrigins::targets_to_save`].
+    pub fn targets_to_save(&mut self) -> Option<Arc<SavedTargets>> {
+        self.origins
+            .targets_to_save(self.owner_uid(), self.shutdown)
+    }
+
+    fn owner_uid(&self) -> Option<String> {
+        self.requests.owner.as_ref().map(|owner| owner.uid.clone())
     }
 }
 

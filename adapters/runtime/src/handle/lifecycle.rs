@@ -1,6 +1,7 @@
 //! The methods of [`Handle`] that suspend and resume a fleet, and prepare its shutdown.
 
-use super::{Closed, Handle};
+use super::Handle;
+use crate::error::Closed;
 use evenkeel_core::input::Shutdown;
 use evenkeel_port::util::lock;
 

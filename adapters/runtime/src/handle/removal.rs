@@ -1,7 +1,7 @@
 //! The methods of [`Handle`] that remove chosen executors.
 
-use super::{Closed, Handle, ScaleError, kill_requests};
-use crate::Internals;
+use super::{Handle, internals::Internals, kill_requests};
+use crate::error::{Closed, ScaleError};
 use evenkeel_core::{ExecutorId, Group, input::DesiredChange};
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
 //! The methods of [`Handle`] that pass on less common reports about executors.
 
-use super::{Closed, Disruption, Handle};
-use crate::{Internals, message::Message};
+use super::{Disruption, Handle, internals::Internals};
+use crate::{error::Closed, message::Message};
 use evenkeel_core::{
     ExecutorId, Name, Span,
     input::EngineReport,

@@ -1,7 +1,8 @@
 //! The methods of [`Handle`] that wait for a status.
 
-use super::{Handle, NotReached, RunError};
+use super::Handle;
 use crate::{
+    error::{NotReached, RunError},
     group_filter::GroupFilter,
     status::{BlockedReason, GroupView},
 };

@@ -5,15 +5,13 @@
 pub(crate) mod checkpoint;
 pub(crate) mod identity;
 pub(crate) mod numbers;
-pub(crate) mod saved_targets;
 
 use self::{
     checkpoint::{restore_checkpoint, save_checkpoint},
     identity::Identity,
     numbers::{Numbering, Numbers},
-    saved_targets::SavedTargets,
 };
-use super::groups::rolls::Rolls;
+use super::groups::{rolls::Rolls, saved_targets::SavedTargets};
 use evenkeel_core::{
     Span, Time,
     input::{Checkpoint, Failure, LeaseResult},

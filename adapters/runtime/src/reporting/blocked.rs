@@ -3,9 +3,9 @@
 use super::pool_waits::Waiting;
 use crate::{
     diagnostic::{Diagnostic, Operation},
-    json::error_name,
     status::{Blocked, BlockedReason, FailingOperation, GroupView, ReasonView},
     status_lines,
+    variant_names::error_name,
 };
 use evenkeel_core::{
     Group, Snapshot, Time,

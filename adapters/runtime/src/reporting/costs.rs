@@ -1,8 +1,10 @@
 //! Diagnostics about cost limits (COST): that the fleet is suspended for being idle, and when its
 //! budget will run out.
 
-use super::pending_reasons::{ReasonSummary, Reasons};
-use crate::diagnostic::{Budget, Diagnostic, idle_reason};
+use crate::{
+    diagnostic::{Budget, Diagnostic, idle_reason},
+    reason_summary::{ReasonSummary, Reasons},
+};
 use evenkeel_core::{
     Config, Snapshot, Span, Status,
     config::{Costs, IdlePolicy},

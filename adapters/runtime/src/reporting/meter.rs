@@ -1,7 +1,7 @@
 //! Fleet metrics, published through the `metrics` facade. A program receives them by installing a
 //! recorder. Without one, they cost almost nothing.
 
-use crate::json::variant_name;
+use crate::variant_names::variant_name;
 use evenkeel_core::{
     Group, Name, Status,
     output::{Cause, Notice},

@@ -7,10 +7,11 @@
 
 use super::{blocked::BlockTracker, pool_waits::PoolWaits, stalls::Stalls};
 use crate::{
-    Event,
     diagnostic::{Diagnostic, GANG_RELEASED},
+    event::Event,
     group_filter::GroupFilter,
     message::{Message, query},
+    reason_summary::{ReasonSummary, Reasons},
     status::{Blocked, FleetStatus, GroupView},
 };
 use evenkeel_api::waits::{PendingReason, is_pull, of_refusal};
@@ -25,10 +26,8 @@ use evenkeel_port::{
     Cluster,
     util::{inspect, lock},
 };
-use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
-    fmt,
     sync::{Arc, Mutex},
     time::Duration,
 };
@@ -58,33 +57,6 @@ const FORBIDDEN_RETRY_INTERVAL: Duration = Duration::from_secs(300);
 const EVENTS_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum number of distinct failure reasons stored per group.
 const MAX_FAILURE_REASONS: usize = 8;
-
-/// A reason why executors are pending or failed to start, with the number of executors it affects.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = SaidView))]
-pub struct ReasonSummary {
-    /// Number of executors affected, or 0 if the reason applies to the whole group.
-    pub executors: u64,
-    /// Whether the executors failed before they started running.
-    #[serde(default)]
-    #[cfg_attr(feature = "openapi", schema(required))]
-    pub failed: bool,
-    /// The cluster's message, at most 240 characters long.
-    pub says: String,
-}
-
-impl fmt::Display for ReasonSummary {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (self.executors, self.failed) {
-            (0, _) => f.write_str(&self.says),
-            (count, true) => write!(f, "{count} failed to start: {}", self.says),
-            (count, false) => write!(f, "{count}: {}", self.says),
-        }
-    }
-}
-
-/// Detailed reasons for each group, keyed by the [`Unmet`] category that they explain.
-pub type Reasons = BTreeMap<Group, BTreeMap<Unmet, Vec<ReasonSummary>>>;
 
 #[derive(Default)]
 struct State {

@@ -1,7 +1,9 @@
 //! Warns about a group that stays below its target for a reason that the cluster does not explain.
 
-use super::pending_reasons::{ReasonSummary, Reasons};
-use crate::{Diagnostic, explanations};
+use crate::{
+    Diagnostic, explanations,
+    reason_summary::{ReasonSummary, Reasons},
+};
 use evenkeel_core::{
     Group, Status,
     plan::{Reason, Unmet},

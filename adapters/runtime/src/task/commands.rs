@@ -1,10 +1,7 @@
 //! Executes the state machine's commands.
 
 use super::{state::Task, warnings};
-use crate::{
-    diagnostic::Diagnostic,
-    handle::{Event, RunError},
-};
+use crate::{diagnostic::Diagnostic, error::RunError, event::Event};
 use evenkeel_core::{
     Output, Time,
     fleet::{Command, OwnerSupport},

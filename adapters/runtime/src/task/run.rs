@@ -5,7 +5,7 @@ use super::{
     wakeup::{TimeSlice, Wakeup},
 };
 use crate::{
-    diagnostic::Diagnostic, handle::RunError, message::Message, record::buffer::RecordBuffer,
+    diagnostic::Diagnostic, error::RunError, message::Message, record::buffer::RecordBuffer,
 };
 use evenkeel_core::{Config, ConfigError, fleet::Event, observed::Input};
 use evenkeel_port::{

@@ -2,10 +2,8 @@
 
 use super::{disk, state::Task};
 use crate::{
-    handle::{Event, RunError},
-    pool_pods::take_private_outputs,
-    record::truncate::truncate_refusal,
-    reporting::costs,
+    error::RunError, event::Event, pool_pods::take_private_outputs,
+    record::truncate::truncate_refusal, reporting::costs,
 };
 use evenkeel_core::{Controller, Output, Time, fleet, observed::Input, output::Action};
 use evenkeel_port::{Ownership, Step, util::inspect};

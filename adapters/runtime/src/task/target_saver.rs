@@ -1,9 +1,6 @@
 //! Tracks whether the Lease has the current targets and orders (LIVE-2).
 
-use crate::{
-    groups::{rolls::Rolls, targets::TargetsStamp},
-    lease::saved_targets::SavedTargets,
-};
+use crate::groups::{rolls::Rolls, saved_targets::SavedTargets, targets::TargetsStamp};
 use evenkeel_core::input::LeaseResult;
 use std::sync::Arc;
 use tokio::sync::oneshot;

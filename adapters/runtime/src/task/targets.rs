@@ -7,7 +7,10 @@ use super::{
     state::{Lease, Task},
     target_saver::SavedState,
 };
-use crate::{groups::rolls::Rolls, lease::saved_targets::SavedTargets, message::Message};
+use crate::{
+    groups::{rolls::Rolls, saved_targets::SavedTargets},
+    message::Message,
+};
 use evenkeel_core::fleet::Event;
 use evenkeel_port::util::lock;
 use std::sync::Arc;

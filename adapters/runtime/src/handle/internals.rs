@@ -1,6 +1,7 @@
 //! The operations on a fleet that only Evenkeel's own front ends need.
 
-use crate::{Handle, message::Message, pool_pods::PodRetention};
+use super::Handle;
+use crate::{message::Message, pool_pods::PodRetention};
 use evenkeel_core::{ExecutorId, Span, fleet::Event, output::Notice};
 use evenkeel_port::util::lock;
 use std::ops::Deref;
