@@ -3680,7 +3680,7 @@ spec:
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               workerIdentity:
-                description: "How new pods authenticate their reports. Secret: with a token in a Secret for each pod. PodAddress: with a token in the pod, which is valid only from the pod's IP address. Default: Secret."
+                description: "How new pods authenticate their reports. Secret: with a token in a Secret. PodAddress: with a token in the pod, which is valid only from the pod's IP address. Default: Secret."
                 enum:
                 - Secret
                 - PodAddress

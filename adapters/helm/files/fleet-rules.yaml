@@ -13,7 +13,7 @@
 - apiGroups: [""]
   resources: [pods/status]
   verbs: [patch]
-# Each worker's token is in a Secret that its pod owns. The operator never reads one.
+# The workers' tokens are in Secrets that their pods own. The operator never reads one.
 - apiGroups: [""]
   resources: [secrets]
   verbs: [create]

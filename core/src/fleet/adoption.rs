@@ -52,12 +52,13 @@ impl Adoption {
 
     /// Passes on a list from which the controller would adopt executors, or holds it.
     pub fn on_list(&mut self, input: Input, owner: Option<&OwnerReference>, outbox: &mut Outbox) {
+        if !matches!(&input, Input::Listed { request, .. } if self.is_open(*request)) {
+            return outbox.inputs.push_back(input);
+        }
         if let Input::Listed {
-            request,
             outcome: Ok(listing),
             ..
         } = &input
-            && self.is_open(*request)
             && self.rounds < MAX_ROUNDS
         {
             let others = listing.owners.iter();

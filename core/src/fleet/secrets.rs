@@ -177,7 +177,9 @@ impl Secrets {
             return;
         };
         let pods = secret.members.iter().filter_map(|id| {
-            let executor = snapshot.executor(*id).filter(|it| !it.has_ended())?;
+            let executor = snapshot
+                .executor(*id)
+                .filter(|it| !it.has_ended() && it.class() != Some(Class::Terminating))?;
             Some((*id, executor.uid()?.clone()))
         });
         let owners = Vec::from_iter(pods.take(MAX_OWNERS));

@@ -4,7 +4,7 @@
 //! each seed chooses the size of a list's pages and of a body's chunks, and `contract.rs` checks the
 //! result of each list, watch and write.
 //!
-//! The requests for the owner that expires are sent, but only its own simulation checks when it
+//! The requests for the owner that expires are sent, but only the simulator's search checks when it
 //! expires. The search does not cover kubeconfigs, credentials, TLS, compression, claims, resizes
 //! or Events.
 

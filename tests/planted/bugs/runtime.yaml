@@ -32,24 +32,33 @@ reconnected-is-killed:
   what: an executor that was reported as failed is killed although it has reconnected
   found-by: [runtime]
   edits:
-    - file: adapters/runtime/src/task/mod.rs
-      text: self.lost.cancel(*executor);
-      becomes: if !PLANTED { self.lost.cancel(*executor); }
+    - file: core/src/fleet/controller.rs
+      text: self.lost.remove(executor);
+      becomes: if !PLANTED { self.lost.remove(executor); }
 
 timeout-has-no-result:
   rule: SEE-5
   what: the controller gets no result for a write whose outcome is unclear
   found-by: [runtime]
   edits:
-    - file: adapters/runtime/src/task/actions.rs
-      text: match (attempt, &outcome) {
-      becomes: match (attempt, &outcome) { (_, Outcome::Unclear(_)) if PLANTED => TaskResult::Nothing,
+    - file: adapters/runtime/src/task/writes.rs
+      text: let _ = inputs.send(Message::Event(Event::Written(id, outcome)));
+      becomes: if !(PLANTED && matches!(outcome, Outcome::Unclear(_))) { let _ = inputs.send(Message::Event(Event::Written(id, outcome))); }
 
 drop-leaves-pods:
   rule: LIVE-4
   what: a dropped fleet leaves its executors running, whatever `on_drop` says
   found-by: [runtime]
   edits:
-    - file: adapters/runtime/src/task/mod.rs
-      text: "shutdown: Some(mode),"
-      becomes: "shutdown: Some(if PLANTED { evenkeel_core::input::Shutdown::Leave } else { mode }),"
+    - file: core/src/fleet/policy.rs
+      text: (None, mode) => Some(mode),
+      becomes: "(None, mode) => Some(if PLANTED { Shutdown::Leave } else { mode }),"
+
+saved-targets-are-ignored:
+  rule: LIVE-2
+  what: the targets that the previous driver has saved are not restored
+  found-by: [runtime]
+  edits:
+    - file: core/src/fleet/targets.rs
+      text: outbox.push(Command::RestoreTargets);
+      becomes: if PLANTED { outbox.push(Command::DiscardTargets); return self.on_restored(outbox); } outbox.push(Command::RestoreTargets);

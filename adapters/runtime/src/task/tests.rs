@@ -1,4 +1,3 @@
-
 use crate::{Fleet, GroupSpec};
 use evenkeel_core::{
     config::{Claims, Config, EngineMode, GroupConfig},

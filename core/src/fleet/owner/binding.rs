@@ -17,6 +17,7 @@ pub(super) struct TimerBinding {
     pub expiry: Expiry,
     /// Whether there may be an anchor. A driver with a lease file avoids requests for Leases.
     may_have_anchor: bool,
+    has_lease_object: bool,
     /// The driver's pod, or `None` if it has to be read first.
     pod: Option<Option<DriverPod>>,
     /// Whether the cluster has refused the anchor or the timer before the fleet started.
@@ -33,13 +34,14 @@ pub(super) struct TimerBinding {
 impl TimerBinding {
     pub fn new(has_lease_object: bool) -> Self {
         Self {
-            may_have_anchor: has_lease_object,
+            has_lease_object,
             ..Self::default()
         }
     }
 
     pub fn begin_incarnation(&mut self, wait_until: Time) {
         self.expiry.begin_incarnation(wait_until);
+        self.may_have_anchor |= self.has_lease_object;
         (self.recorded, self.lane) = (None, Lane::default());
     }
 
@@ -55,6 +57,7 @@ impl TimerBinding {
     /// Returns the goal for the anchor, or `None` if no request for it is to be sent.
     fn goal(&self, lifetime: &Lifetime) -> Option<Goal> {
         let goal = match lifetime {
+            _ if self.fatal_refusal().is_some() => return Some(Goal::Keep),
             Lifetime::Driver => match self.pod.as_ref()? {
                 pod if self.refusal.is_none() && pod.as_ref().is_none_or(|it| it.can_finish) => {
                     return Some(Goal::Expire(self.pod()));
@@ -69,9 +72,16 @@ impl TimerBinding {
         self.may_have_anchor.then_some(goal)
     }
 
+    /// Returns the owner of new objects, for [`Lifetime::Driver`]. They do without an anchor that is
+    /// missing, and get it later.
+    pub fn current_owner(&self) -> Option<OwnerReference> {
+        self.owner(&Lifetime::Driver).flatten()
+    }
+
     /// Returns the owner that this driver chooses, or `None` if it does not exist yet.
-    pub fn owner(&self, lifetime: &Lifetime) -> Option<Option<OwnerReference>> {
+    fn owner(&self, lifetime: &Lifetime) -> Option<Option<OwnerReference>> {
         match (lifetime, self.goal(lifetime)) {
+            (_, Some(Goal::Keep)) => None,
             (_, Some(Goal::Expire(_))) => self.anchor.clone().map(Some),
             (Lifetime::Driver, _) => self.pod.is_some().then(|| self.pod()),
             _ => Some(None),
@@ -131,7 +141,11 @@ impl TimerBinding {
             return self.on_own_response(now, request, response, outbox);
         }
         self.expiry.on_response(now, id, response, outbox);
-        self.anchor = self.expiry.owner().cloned().or(self.anchor.take());
+        let known = self
+            .anchor
+            .take()
+            .filter(|_| !self.expiry.is_anchor_absent());
+        self.anchor = self.expiry.owner().cloned().or(known);
         let is_refusal =
             |error: &&LifetimeError| matches!(error, LifetimeError::Refused(it) if it != SHORTENED);
         let of_anchor = self.expiry.anchor_error().filter(is_refusal);
@@ -149,7 +163,7 @@ impl TimerBinding {
             Some(Goal::Expire(_)) | None => {}
             // A Role may be limited to the name of the fleet's Lease, and then allows no anchor.
             Some(goal) => {
-                let is_absent = self.expiry.has_reached(&Goal::Remove);
+                let is_absent = self.expiry.is_anchor_absent();
                 let is_unused =
                     of_anchor.is_some() && !self.expiry.has_timer() && !self.is_anchored();
                 if (is_absent || is_unused) && !self.expiry.is_cleaning_up(now, &goal) {

@@ -38,6 +38,8 @@ pub(super) enum Goal {
     Fix(Option<OwnerReference>),
     /// It does not exist.
     Remove,
+    /// It stays as it is, because the fleet does not start.
+    Keep,
 }
 
 /// The timer that this incarnation maintains.
@@ -160,6 +162,10 @@ impl Expiry {
         Some(&anchor.reference)
     }
 
+    pub fn is_anchor_absent(&self) -> bool {
+        self.anchor == Some(None)
+    }
+
     pub fn anchor_error(&self) -> Option<&LifetimeError> {
         self.anchors.error.as_ref()
     }
@@ -176,6 +182,7 @@ impl Expiry {
     /// Returns whether the anchor is as `goal` requires. For `Expire`, it may lack its timer.
     pub fn has_reached(&self, goal: &Goal) -> bool {
         match (goal, &self.anchor) {
+            (Goal::Keep, _) => true,
             (Goal::Expire(_), _) => self.owner().is_some(),
             (Goal::Fix(owner), Some(Some(anchor))) => {
                 self.is_fenced && anchor.parent == Parent::Fixed(owner.clone())
@@ -209,7 +216,7 @@ impl Expiry {
 
     fn next_for_anchor(&self, now: Time, goal: &Goal) -> Option<(Time, ExpiryRequest)> {
         let Some(anchor) = &self.anchor else {
-            return Some((now, ExpiryRequest::ReadAnchor));
+            return (*goal != Goal::Keep).then_some((now, ExpiryRequest::ReadAnchor));
         };
         let write = |at, parent| (at, ExpiryRequest::WriteAnchor(anchor.clone(), parent));
         let has = |parent: &Parent| {
@@ -217,6 +224,7 @@ impl Expiry {
         };
         let pod = match goal {
             Goal::Expire(pod) => pod,
+            Goal::Keep => return None,
             _ if self.has_reached(goal) => return None,
             Goal::Fix(owner) => return Some(write(now, Parent::Fixed(owner.clone()))),
             Goal::Remove => return Some((now, ExpiryRequest::DeleteAnchor(anchor.clone()?))),
@@ -301,6 +309,9 @@ impl Expiry {
                 if !is_read && matches!(error, LifetimeError::Failed(_)) {
                     (self.anchor, self.is_fenced, self.has_unclear_write) = (None, false, true);
                 }
+                if let ExpiryRequest::DeleteAnchor(_) = request {
+                    self.attachment = None;
+                }
                 return self.anchors.fail(now, error);
             }
         };
@@ -318,6 +329,8 @@ impl Expiry {
             .attachment
             .take_if(|it| is_read && Some(&it.anchor) != uid)
         {
+            // The timer is probably gone too, and would take a new anchor with it.
+            self.discard_timer();
             outbox.warn(Warning::TimerGone {
                 timer: lost.timer,
                 has_expired: lost.deleted_at.is_some_and(|at| at <= now),

@@ -203,7 +203,7 @@ impl Ownership {
         let chosen = match (&self.lifetime, &self.binder) {
             (Lifetime::Owner(owner), _) => Some(Some(owner.clone())),
             (Lifetime::Driver, Binder::Delegated(binding)) => binding.owner(),
-            (Lifetime::Driver, Binder::Timers(binding)) => binding.owner(&self.lifetime),
+            (Lifetime::Driver, Binder::Timers(binding)) => Some(binding.current_owner()),
             _ => Some(None),
         };
         if let Some(chosen) = chosen.filter(|it| *it != self.chosen) {

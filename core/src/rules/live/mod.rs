@@ -1,4 +1,4 @@
-//! LIVE-1, LIVE-2, LIVE-4: the lease, crash recovery and shutdown. The runtime implements LIVE-3.
+//! LIVE-1, LIVE-2, LIVE-4: the lease, crash recovery and shutdown. `crate::fleet` implements LIVE-3.
 //!
 //! This file tracks whether the controller may act, and adopts earlier incarnations' executors.
 

@@ -7,10 +7,10 @@ use crate::{
     search::FLEET,
 };
 use evenkeel::{
-    Fleet, PodTemplate,
+    Fleet, GroupSpec, PodTemplate, Running,
     backend::{BackendCluster, JobTemplate},
     core::{Group, Status, input::DesiredGroup},
-    runtime::{GroupSpec, Identity, Running},
+    runtime::Identity,
 };
 use futures::FutureExt as _;
 use std::sync::Arc;

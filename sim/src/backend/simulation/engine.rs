@@ -6,8 +6,8 @@ use crate::{
     engine::{Engine, EngineContext},
 };
 use evenkeel::{
+    Event,
     core::observed::{Input, Report},
-    runtime::Event,
 };
 
 /// Something that the engine has scheduled.
