@@ -116,6 +116,10 @@ impl EngineReport {
 
 /// The result of a request for the fleet's Lease.
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
+#[expect(
+    clippy::large_enum_variant,
+    reason = "only a few of these exist at a time"
+)]
 pub enum LeaseResult {
     /// This controller has acquired the Lease, which starts a new incarnation.
     Held {

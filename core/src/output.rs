@@ -134,6 +134,10 @@ impl Action {
 
 /// A request for the fleet's Lease (LIVE-1).
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
+#[expect(
+    clippy::large_enum_variant,
+    reason = "only a few of these exist at a time"
+)]
 pub enum LeaseOperation {
     /// Acquire the Lease if it is free or has expired.
     Take,

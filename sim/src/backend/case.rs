@@ -37,7 +37,7 @@ impl Case for Plan {
             Box::new(|plan| plan.engine = EngineBehavior::PROMPT),
             Box::new(|plan| plan.config.jitter = false),
         ];
-        for group in self.targets.keys().cloned() {
+        for group in self.targets.clone().into_keys() {
             all.push(Box::new(move |plan| {
                 let target = plan.targets.entry(group.clone()).or_default();
                 *target = target.saturating_sub(1);

@@ -48,8 +48,9 @@ pub struct Args {
     #[arg(long)]
     jobs: Option<usize>,
     /// Faults to inject: a comma-separated list of kinds, `swarm` for a random subset per seed,
-    /// `scale-in` for the same with idle executors removed, `pool` for a pool and its clients, or
-    /// `workers` for self-reporting workers. `list` prints all kinds. The target `operator` takes
+    /// `scale-in` for the same with idle executors removed, `pool` for a pool and its clients,
+    /// `workers` for self-reporting workers, or `company` for the faults of a company's cluster.
+    /// `list` prints all kinds. The target `operator` takes
     /// `swarm` or `evictions`, and `backend` takes `swarm` or `cloud`.
     #[arg(long, default_value = "swarm")]
     faults: String,

@@ -252,7 +252,14 @@ impl ControllerModel {
         }
     }
 
-    pub(super) fn on_input(&mut self, now: Time, input: &Input, injected: &InjectedTerminations) {
+    /// Applies an input that arrives at `now`, which is `local_time` by the process's own clock.
+    pub(super) fn on_input(
+        &mut self,
+        now: Time,
+        local_time: Time,
+        input: &Input,
+        injected: &InjectedTerminations,
+    ) {
         self.resolve_suspect_list(false);
         match input {
             Input::Desired(change) => self.on_desired_change(change),
@@ -287,7 +294,7 @@ impl ControllerModel {
                 LeaseResult::Renewed { until } => {
                     self.held_until = Some(*until);
                     // An expired renewal does not show that the engine spoke to the leader.
-                    self.overrides_suspension &= *until <= now;
+                    self.overrides_suspension &= *until <= local_time;
                     self.saved_suspension =
                         self.pending_suspension.unwrap_or(self.saved_suspension);
                 }

@@ -23,7 +23,7 @@ pub struct FairQuota {
     backing_off: BTreeSet<(u32, Group)>,
     /// The groups that have sent a create in the current step, with its time.
     created: BTreeMap<Group, Time>,
-    /// Since when each group's next create has been due. The turns of many groups can take longer
+    /// When each group's next create is or became due. The turns of many groups can take longer
     /// than a refusal is valid.
     waiting: BTreeMap<(u32, Group), Time>,
     /// The time of the current step.
@@ -46,16 +46,26 @@ impl FairQuota {
         for (group, now) in std::mem::take(&mut self.created) {
             let since = self.waiting.remove(&(process, group.clone()));
             if status.groups.get(&group).is_some_and(has_pods) {
-                self.check_growth(process, &group, since.unwrap_or(now), status, ground_truth)?;
+                self.check_growth(
+                    process,
+                    &group,
+                    since.map_or(now, |it| it.min(now)),
+                    status,
+                    ground_truth,
+                )?;
             }
         }
         for (group, status) in &status.groups {
-            let mut reasons = [Unmet::Quota, Unmet::Ramp].iter();
-            let is_due = |it: &Unfilled| it.until.is_none_or(|until| until <= self.now);
-            if reasons.any(|reason| status.unmet.get(reason).is_some_and(is_due)) {
-                self.waiting
+            let waits = [Unmet::Quota, Unmet::Ramp].map(|reason| status.unmet.get(&reason));
+            let due_at = |it: &Unfilled| it.until.unwrap_or(self.now).max(self.now);
+            if let Some(due_at) = waits.into_iter().flatten().map(due_at).min() {
+                let since = self
+                    .waiting
                     .entry((process, group.clone()))
-                    .or_insert(self.now);
+                    .or_insert(due_at);
+                if *since > self.now {
+                    *since = due_at;
+                }
             } else if status.unmet.is_empty() {
                 self.waiting.remove(&(process, group.clone()));
             }

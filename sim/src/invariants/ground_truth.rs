@@ -304,12 +304,14 @@ impl GroundTruth {
             Fact::ProcessDied { process } => {
                 self.processes.remove(process);
             }
-            Fact::Input { process, input, .. } => {
+            Fact::Input {
+                process, input, at, ..
+            } => {
                 let now = self.now;
                 if let Some(model) = self.processes.get_mut(process)
                     && model.awaits(input)
                 {
-                    model.on_input(now, input, &self.injected);
+                    model.on_input(now, *at, input, &self.injected);
                 }
             }
             Fact::Output {

@@ -56,12 +56,13 @@ impl Invariant for RetainedPods {
                     },
                 rule: Why::End2,
                 ..
-            } if !self.is_ending && config.costs.max_idle.is_none() => {
-                if (self.finished_at.get(uid)).is_some_and(|at| now.since(*at) < RETENTION) {
-                    return violated(format!(
-                        "the finished pod of executor {executor} was not retained"
-                    ));
-                }
+            } if !self.is_ending
+                && config.costs.max_idle.is_none()
+                && (self.finished_at.get(uid)).is_some_and(|at| now.since(*at) < RETENTION) =>
+            {
+                return violated(format!(
+                    "the finished pod of executor {executor} was not retained"
+                ));
             }
             _ => {}
         }

@@ -95,7 +95,7 @@ impl TestCase {
         fields.extend(protections.map(|it| ("protections", json!(it))));
         fields.extend(self.ends.map(|shutdown| ("ends", json!(shutdown))));
         fields.extend(self.ends_at.map(|at| ("ends-at", json!(at))));
-        fields.extend(self.absurd.then(|| ("absurd", json!(true))));
+        fields.extend(self.absurd.then_some(("absurd", json!(true))));
         fields.push(("happenings", json!(self.happenings)));
         case_file::write(expected, fields, timeline)
     }

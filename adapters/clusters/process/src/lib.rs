@@ -43,7 +43,7 @@ use evenkeel_port::{
     Binding, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, Lifetime,
     LifetimeError, ListParams, LogError, LogParams, LogText, Ownership, PodFilter, Request,
     template::{FieldPath, PodTemplate, modify_manifest},
-    util::{inspect, lock},
+    util::inspect,
 };
 use evenkeel_store::{SharedStore, StoreClient};
 use futures::stream::BoxStream;

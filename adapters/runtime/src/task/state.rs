@@ -80,6 +80,10 @@ pub(crate) struct Task {
 }
 
 /// The result of a background task.
+#[expect(
+    clippy::large_enum_variant,
+    reason = "only a few of these exist at a time"
+)]
 pub(crate) enum TaskResult {
     Nothing,
     Stream(RequestId, task::Id),

@@ -221,7 +221,8 @@ impl TimerBinding {
     /// Returns what keeps the executors from having the lifetime.
     pub fn warning(&self, now: Time, lifetime: &Lifetime) -> Option<Warning> {
         let expires = matches!(self.goal(lifetime), Some(Goal::Expire(_)));
-        if !self.is_settled(now, lifetime) && !(expires && self.expiry.has_timer()) {
+        let is_set = self.is_settled(now, lifetime) || expires && self.expiry.has_timer();
+        if !is_set {
             let error = self.expiry.anchor_error().or(self.lane.error.as_ref());
             return error.cloned().map(Warning::LifetimeNotSet);
         }

@@ -36,7 +36,7 @@ pub enum OwnerSupport {
 #[derive(Clone, Debug)]
 enum Binder {
     None,
-    Delegated(DelegatedBinding),
+    Delegated(Box<DelegatedBinding>),
     Timers(Box<TimerBinding>),
 }
 
@@ -67,7 +67,7 @@ impl Ownership {
     pub fn new(support: OwnerSupport, lifetime: Lifetime) -> Self {
         let binder = match support {
             OwnerSupport::None => Binder::None,
-            OwnerSupport::Delegated => Binder::Delegated(DelegatedBinding::default()),
+            OwnerSupport::Delegated => Binder::Delegated(Box::default()),
             OwnerSupport::Timers { has_lease_object } => {
                 Binder::Timers(Box::new(TimerBinding::new(has_lease_object)))
             }

@@ -349,7 +349,7 @@ impl Simulation {
         match request {
             Request::ReadLeaseOwner => history.timers.clear(),
             Request::Expiry(ExpiryRequest::DeleteTimer(timer)) => {
-                drop(history.timers.remove(&timer.uid))
+                history.timers.remove(&timer.uid);
             }
             _ => {}
         }
