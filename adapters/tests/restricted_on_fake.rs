@@ -135,8 +135,11 @@ async fn first_outcome(latency: Duration, request_timeout: Span) -> (Outcome, Du
 }
 
 #[tokio::test(start_paused = true)]
-async fn both_attempts_share_one_request_timeout() {
+async fn each_attempt_has_the_request_timeout() {
     let (outcome, took) = first_outcome(Duration::from_secs(6), Span::seconds(10)).await;
+    assert!(matches!(outcome, Outcome::Done { .. }), "{outcome:?}");
+    assert_eq!(took.as_secs(), 12);
+    let (outcome, took) = first_outcome(Duration::from_secs(11), Span::seconds(10)).await;
     assert_eq!(outcome, Outcome::Unclear(Failure::TimedOut.into()));
     assert_eq!(took.as_secs(), 10);
     // The second attempt is not started after the action's deadline (LIVE-1).

@@ -70,6 +70,9 @@ fn stored_state(cluster: &FakeCluster) -> Value {
         );
         for text in annotations.values_mut() {
             let mut memory: Value = serde_json::from_str(text).expect("JSON");
+            // It ignores unknown fields, too.
+            let fields = memory.as_object_mut().expect("an object");
+            assert!(fields.remove("worked").is_some());
             memory["at"] = WRITTEN.into();
             memory["failures"][0][1] = 1000.into();
             *text = memory.to_string();

@@ -45,7 +45,7 @@ rules:
   resources: [persistentvolumeclaims]     # only to change their owner, as after a restore from a backup
   verbs: [patch]
 - apiGroups: [""]
-  resources: [secrets]                    # only for the executors' tokens and Dask's key: each pod owns one Secret
+  resources: [secrets]                    # only for the executors' tokens and Dask's key
   verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

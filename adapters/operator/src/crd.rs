@@ -218,8 +218,8 @@ pub(super) fn spec_schema() -> Value {
             "roll": roll_schema(),
             "workerIdentity": {
                 "type": "string", "enum": ["Secret", "PodAddress"],
-                "description": "How new pods authenticate their reports. Secret: with a token in a Secret for \
-                    each pod. PodAddress: with a token in the pod, which is valid only from the pod's IP \
+                "description": "How new pods authenticate their reports. Secret: with a token in a Secret. \
+                    PodAddress: with a token in the pod, which is valid only from the pod's IP \
                     address. Default: Secret.",
             },
             "surviveDrains": field("boolean", DEPRECATED),

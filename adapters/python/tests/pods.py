@@ -125,7 +125,8 @@ def test_workers_are_pods(tmp_path: Path) -> None:
         (container,) = json.loads(kubectl("get", "pod", pod, "-o", "json"))["spec"]["containers"]
         assert any(word.startswith("tls://") for word in container["command"])
         (key,) = (item for item in container["env"] if item["name"] == "EVENKEEL_EXECUTOR_SECRET")
-        assert key == {"name": key["name"], "valueFrom": {"secretKeyRef": {"name": f"{pod}-secret", "key": "secret"}}}
+        assert "value" not in key
+        assert key["valueFrom"]["secretKeyRef"]["key"] == "secret"
     rng, killed = random.Random(7), set[str]()
     for _ in range(4):
         worker = rng.choice(until(lambda: sorted({*workers("Running")} - killed)))

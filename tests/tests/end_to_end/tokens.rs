@@ -1,4 +1,4 @@
-//! The executors' tokens are in Secrets that their pods own.
+//! The executors' tokens are in a Secret that their pods own.
 
 use crate::TIMEOUT;
 use base64::prelude::{BASE64_STANDARD, Engine};
@@ -28,30 +28,27 @@ async fn list(env: &TestEnv, fleet: &Fleet, kind: &str) -> Vec<Value> {
     list["items"].as_array().expect("items").clone()
 }
 
-/// Waits until there are `count` Secrets, and checks that each pod refers to one that it owns.
+/// Waits until there are `count` pods and one Secret, and checks that each pod refers to its own key.
 async fn check_secrets(env: &TestEnv, fleet: &Fleet, count: usize) {
-    wait_until("each pod has a Secret", TIMEOUT, async || {
-        list(env, fleet, "secrets").await.len() == count
+    wait_until("the pods have a Secret", TIMEOUT, async || {
+        fleet.pods().await.len() == count && list(env, fleet, "secrets").await.len() == 1
     })
     .await;
-    let (pods, secrets) = (
-        list(env, fleet, "pods").await,
-        list(env, fleet, "secrets").await,
-    );
-    assert_eq!(pods.len(), count);
-    for (pod, secret) in pods.iter().zip(secrets) {
+    let pods = list(env, fleet, "pods").await;
+    let secret = list(env, fleet, "secrets").await.remove(0);
+    let owner = &secret["metadata"]["ownerReferences"][0]["uid"];
+    assert!(pods.iter().any(|pod| pod["metadata"]["uid"] == *owner));
+    for pod in &pods {
         let variables = pod["spec"]["containers"][0]["env"]
             .as_array()
             .expect("a list");
-        let source = json!({"secretKeyRef": {"name": secret["metadata"]["name"], "key": "token"}});
+        let id = pod["metadata"]["labels"]["evenkeel.dev/executor"].as_str();
+        let key = format!("token-{}", id.expect("an id"));
+        let source = json!({"secretKeyRef": {"name": secret["metadata"]["name"], "key": key}});
         assert!(
             variables.contains(&json!({"name": "EVENKEEL_EXECUTOR_TOKEN", "valueFrom": source}))
         );
-        assert_eq!(
-            secret["metadata"]["ownerReferences"][0]["uid"],
-            pod["metadata"]["uid"]
-        );
-        let token = BASE64_STANDARD.decode(secret["data"]["token"].as_str().expect("a token"));
+        let token = BASE64_STANDARD.decode(secret["data"][key].as_str().expect("a token"));
         let token = String::from_utf8(token.expect("base64")).expect("text");
         let (executor, mac) = token.split_once('.').expect("two parts");
         assert_eq!(pod["metadata"]["labels"]["evenkeel.dev/executor"], executor);

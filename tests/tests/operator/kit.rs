@@ -198,7 +198,8 @@ impl Cluster {
             variables.find(|it| it["name"] == name).expect(name)
         };
         let token = variable("EVENKEEL_EXECUTOR_TOKEN");
-        let token = match token["valueFrom"]["secretKeyRef"]["name"].as_str() {
+        let source = &token["valueFrom"]["secretKeyRef"];
+        let token = match source["name"].as_str() {
             None => text(&token["value"]),
             Some(name) => {
                 let namespace = text(&pod["metadata"]["namespace"]);
@@ -206,7 +207,7 @@ impl Cluster {
                 let secret = self.admin.get(&path).await.ok()?;
                 String::from_utf8(
                     BASE64_STANDARD
-                        .decode(text(&secret["data"]["token"]))
+                        .decode(text(&secret["data"][text(&source["key"])]))
                         .ok()?,
                 )
                 .ok()?

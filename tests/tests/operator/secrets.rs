@@ -56,7 +56,12 @@ async fn outlast_a_broken_webhook(cluster: &Cluster) {
     cluster
         .until_ok("! kubectl -n shop create secret generic any --dry-run=server")
         .await;
+    // The second worker's token is in the first one's Secret.
     cluster.sh(&patch(json!({"replicas": 2})));
+    cluster
+        .work_until("both report", &first, is_ready_with(2))
+        .await;
+    cluster.sh("kubectl -n shop delete pods --all");
     until_event(cluster, "shop", "SecretFailed.*unreachable.evenkeel.dev").await;
     let tokens =
         r#"{.items[*].spec.containers[0].env[?(@.name=="EVENKEEL_EXECUTOR_TOKEN")].value}"#;
@@ -67,7 +72,7 @@ async fn outlast_a_broken_webhook(cluster: &Cluster) {
     cluster
         .sh("kubectl delete mutatingwebhookconfigurations,validatingwebhookconfigurations --all");
     cluster
-        .work_until("both report", &first, is_ready_with(2))
+        .work_until("their replacements report", &[], is_ready_with(2))
         .await;
 }
 
@@ -127,10 +132,10 @@ async fn bind_tokens_to_addresses(cluster: &Cluster) {
 
 /// No scheduler runs, so the pods stay pending. The quota refuses even a Secret that exists.
 async fn keep_pending_pods_at_a_full_quota(cluster: &mut Cluster) {
-    limit_secrets(cluster, "full", 2).await;
+    limit_secrets(cluster, "full", 1).await;
     cluster.sh(&apply("full", &fleet("tasks", 2)));
     cluster
-        .until_ok("test $(kubectl -n full get secrets -o name | wc -l) = 2")
+        .until_ok("test $(kubectl -n full get pods,secrets -o name | wc -l) = 3")
         .await;
     let pods = "kubectl -n full get pods -o name";
     let before = cluster.sh(pods);
