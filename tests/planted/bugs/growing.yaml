@@ -21,10 +21,10 @@ terminating-counts:
     - file: core/src/snapshot/index.rs
       text: |-
         if !counts {
-            add_leaving_counters
+            if !executor.is_retained()
       becomes: |-
         if !(counts || PLANTED && !executor.is_finished()) {
-            add_leaving_counters
+            if !executor.is_retained()
 
 in-flight-uncounted:
   rule: GROW-1
@@ -35,10 +35,10 @@ in-flight-uncounted:
     - file: core/src/snapshot/index.rs
       text: |-
         if !counts {
-            add_leaving_counters
+            if !executor.is_retained()
       becomes: |-
         if (class == Class::Requested && PLANTED) || !counts {
-            add_leaving_counters
+            if !executor.is_retained()
 
 ready-too-early:
   rule: GROW-1
@@ -178,9 +178,9 @@ nothing-bounds-creates:
         let (limit, limit_reason) =
     # Creates far too many executors, but few enough to fit in memory.
     - file: core/src/rules/grow/plan.rs
-      text: let window = match growing.ramp {
+      text: snapshot.limiter.limit(match growing.ramp {
       becomes: |-
-        let window = match growing.ramp {
+        snapshot.limiter.limit(match growing.ramp {
             _ if PLANTED => 1_000,
 
 throttle-ignored:

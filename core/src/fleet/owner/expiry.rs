@@ -136,6 +136,7 @@ impl Expiry {
             obsolete,
             attachment,
             wait_until,
+            has_unclear_write: self.has_unclear_write || self.anchors.is_busy(),
             has_had_timer: self.has_had_timer,
             ..Self::default()
         };
@@ -282,6 +283,11 @@ impl Expiry {
             self.on_anchor_response(now, &request, response, outbox);
         } else if let Some((Request::Expiry(request), sent_at)) = self.timers.take(id) {
             self.on_timer_response(now, (request, sent_at), response);
+        } else if let Response::Timer(Some(Timer { reference, .. })) = response
+            && !self.obsolete.contains(&reference)
+        {
+            // The previous incarnation has sent the request.
+            self.obsolete.push(reference);
         }
         if let Some((timer, attachment)) = self.timer.as_ref().zip(self.attachment.as_mut())
             && timer.stored.reference == attachment.timer
@@ -369,6 +375,7 @@ impl Expiry {
         match (request, response) {
             // The timer also deletes itself, so one attempt is enough.
             (DeleteTimer(timer), _) => self.obsolete.retain(|it| *it != timer),
+            (_, Response::Timer(Some(stored))) if self.obsolete.contains(&stored.reference) => {}
             (request, Response::Timer(Some(stored))) => {
                 self.on_timer(now, &request, stored, sent_at)
             }
