@@ -154,14 +154,12 @@ impl Secrets {
         if !has_pod || is_waiting == Some(false) {
             secret.waiting.remove(&executor);
         } else if is_waiting == Some(true) && secret.waiting.insert(executor) {
-            // Someone may have deleted the Secret.
-            secret.owners.clear();
             needs_check = true;
         }
         if secret.members.is_empty() && secret.held.is_empty() && !secret.is_creating {
             self.secrets.remove(&id);
             self.scheduled.remove(&id);
-        } else if needs_check && secret.owners.is_empty() {
+        } else if needs_check && secret.may_be_missing() {
             match secret.due_at {
                 Some(_) if secret.is_failing => return,
                 Some(at) => secret.due_at = Some(at.min(now.after(FIRST_RETRY_DELAY))),
@@ -242,6 +240,11 @@ impl Secrets {
 }
 
 impl Secret {
+    /// Someone may have deleted a Secret for which a container waits.
+    fn may_be_missing(&self) -> bool {
+        self.owners.is_empty() || !self.waiting.is_empty()
+    }
+
     fn on_created(
         &mut self,
         now: Time,
@@ -251,16 +254,20 @@ impl Secret {
     ) {
         self.is_creating = false;
         self.is_failing = !self.is_accepted;
-        if let Outcome::Done { .. } = outcome {
-            let remaining = owners.into_iter().filter(|id| self.members.contains(id));
-            self.owners = remaining.collect();
+        match outcome {
+            Outcome::Done { .. } => {
+                let remaining = owners.into_iter().filter(|id| self.members.contains(id));
+                self.owners = remaining.collect();
+            }
+            Outcome::Exists(_) => {}
+            _ => self.owners.clear(),
         }
         let delay = FIRST_RETRY_DELAY.doubled(self.attempts, MAX_RETRY_DELAY);
         self.attempts = self.attempts.saturating_add(1);
         let is_awaited =
             || !self.waiting.is_empty() || self.members.iter().any(|id| is_starting(snapshot, *id));
         let retries =
-            self.owners.is_empty() && (self.attempts < MAX_UNNEEDED_ATTEMPTS || is_awaited());
+            self.may_be_missing() && (self.attempts < MAX_UNNEEDED_ATTEMPTS || is_awaited());
         self.due_at = retries.then(|| now.after(delay));
     }
 }

@@ -154,6 +154,11 @@ impl Config {
         self.rules_version >= 5
     }
 
+    /// SERVICE: a running ghost without a recorded report was deleted at once.
+    pub(crate) fn awaits_ghosts_reports(&self) -> bool {
+        self.rules_version >= 5
+    }
+
     /// GROW-4: all writes were retried at once while the server was unreachable, and every renewal
     /// of the lease ended the waits for that server.
     pub(crate) fn probes_unreachable_server(&self) -> bool {

@@ -8,4 +8,6 @@ steps:
 - engine: {registered: [1, 2, 3], idle: [1, 2, 3]}
 - engine: {busy: [1, 2]}
 - pods: {1: {failed: {exit_code: 1, node: a}}, 2: {failed: {exit_code: 1, node: a}}}
-- expect: {lose: {1: app_failed, 2: app_failed}, delete: [1, 2], create: [4, 5], avoid: []}
+- expect: {lose: {1: app_failed, 2: app_failed}, create: [4, 5], avoid: []}
+- advance: 20s
+- expect: {delete: [1, 2]}

@@ -6,8 +6,10 @@ steps:
 - pods: {1: running}
 - engine: {registered: [1], busy: [1]}
 - pods: {1: succeeded}
-- expect: {lose: {1: completed}, delete: [1], create: [2]}
-- pods: {1: gone, 2: running}
+- expect: {lose: {1: completed}, create: [2]}
+- pods: {2: running}
 - engine: {registered: [2], busy: [2]}
 - pods: {2: succeeded}
-- expect: {lose: {2: completed}, delete: [2], create: [3]}
+- expect: {lose: {2: completed}, create: [3]}
+- advance: 20s
+- expect: {delete: [1, 2]}

@@ -7,6 +7,6 @@ steps:
 - pods: {1: running, 2: running}
 - engine: {registered: [1, 2], idle: [1, 2]}
 - pods: {1: {failed: {exit_code: 1}}}
-- expect: {lose: {1: app_failed}, delete: [1], create: [3]}
+- expect: {lose: {1: app_failed}, create: [3]}
 - pods: {2: {failed: {exit_code: 1}}}
-- expect: {lose: {2: app_failed}, delete: [2], halt: failure_budget}
+- expect: {lose: {2: app_failed}, halt: failure_budget}

@@ -176,15 +176,25 @@ impl Executor {
         {
             return None;
         }
-        let has_never_worked = self.is_silent() && !self.is_registered();
-        if has_never_worked || class == Class::Pending {
+        if class == Class::Pending {
             return Some(Time(0));
+        }
+        // Until it was seen, a ghost may have been granted tasks in place of the earlier pod. Its own
+        // record lacks those reporters, so they get time to report again.
+        let earliest = match self.worker().service.is_ghost && config.awaits_ghosts_reports() {
+            true => Time::from(notified_at).after(workers.report_timeout),
+            false => Time(0),
+        };
+        if self.is_silent() && !self.is_registered() {
+            return Some(earliest);
         }
         let as_a_whole = || self.pod_without_task_at(notified_at, workers.report_timeout);
         let Some(reporters) = self.reporters().filter(|it| it.is_in_use) else {
             return as_a_whole();
         };
-        let at = reporters.without_task_at(workers.report_timeout)?;
+        let at = reporters
+            .without_task_at(workers.report_timeout)?
+            .max(earliest);
         match reporters.has_pod_reports {
             true => Some(at.max(as_a_whole()?)),
             false => Some(at),
