@@ -285,7 +285,7 @@ fn generate_crowded_quota(rng: &mut Generator, case: &mut TestCase) -> Option<Ha
     if !rng.percent(30) {
         return None;
     }
-    let count = 4 + rng.below(6);
+    let count = 8 + rng.below(4);
     for index in 0..count {
         let spec = GroupSpec {
             target: 2,
@@ -295,10 +295,13 @@ fn generate_crowded_quota(rng: &mut Generator, case: &mut TestCase) -> Option<Ha
         case.groups.insert(format!("q{index}").into(), spec);
     }
     case.cluster.latency = Span(400);
+    if rng.percent(60) {
+        case.config.growing.max_in_flight = 1;
+    }
     Some(Happening {
         at: Time(0),
         what: Event::Quota {
-            pods: 1 + rng.below(count / 2),
+            pods: 1 + rng.below(3),
             lasts: rng.span(60_000, 400_000),
         },
     })

@@ -1,6 +1,6 @@
 //! S25: while a quota refuses all creates and nothing else happens, each group's retries slow down
 //! (FAIL-3). The turns of GROW-2 may shorten a hold, but only to the time for which all groups have
-//! been refused.
+//! been refused, or once for each other group that waits to send a create.
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::core::{
@@ -30,8 +30,10 @@ struct QuietPeriod {
     in_flight: BTreeMap<ActionId, (Group, Time)>,
     /// For each refused group, the number of its holds, and when the last one began.
     holds: BTreeMap<Group, (u8, Time)>,
-    /// Describes a retry in the current step that is early, unless a new group waits for it.
-    early: Option<String>,
+    /// The groups that have retried early in the current step.
+    early: Vec<Group>,
+    /// The number of each group's early retries since `joined_at`.
+    turns: BTreeMap<Group, usize>,
 }
 
 impl QuietPeriod {
@@ -74,34 +76,39 @@ impl QuietPeriod {
     fn on_create(&mut self, config: &Config, now: Time, id: ActionId, group: &Group) {
         self.in_flight.insert(id, (group.clone(), now));
         let Some((count, began)) = self.holds.get(group) else {
-            (self.joined_at, self.early) = (now, None);
+            self.joined_at = now;
+            self.early.clear();
+            self.turns.clear();
             return;
         };
         let failing = &config.failing;
         let hold = |tries| failing.quota_retry.doubled(tries, failing.quota_retry_max);
         let delay = count.checked_sub(1).map_or(Span(0), hold);
         if now.since(*began) < delay.min(began.since(self.joined_at)) {
-            self.early = Some(format!(
-                "group {group} retried only {} ms after its refusal number {count}",
-                now.since(*began).0
-            ));
+            self.early.push(group.clone());
         }
     }
 
     fn check_step(&mut self, status: &Status) -> Result {
-        let Some(message) = self.early.take() else {
-            return Ok(());
-        };
-        let mut others = status.groups.iter();
-        let is_awaited = others.any(|(group, status)| {
-            !self.holds.contains_key(group)
-                && (status.counting < status.target
-                    || status.short_for(Unmet::Quota) + status.short_for(Unmet::Ramp) > 0)
-        });
-        match is_awaited {
-            true => Ok(()),
-            false => violated(message),
+        for group in self.early.drain(..) {
+            let waiting = status.groups.iter().filter(|(group, status)| {
+                !self.holds.contains_key(*group)
+                    && (status.counting < status.target
+                        || status.short_for(Unmet::Quota) + status.short_for(Unmet::Ramp) > 0)
+            });
+            let (waiting, turns) = (
+                waiting.count(),
+                self.turns.entry(group.clone()).or_default(),
+            );
+            *turns += 1;
+            if *turns > waiting {
+                return violated(format!(
+                    "group {group} has retried before the end of its hold {turns} times, for \
+                     {waiting} waiting groups"
+                ));
+            }
         }
+        Ok(())
     }
 }
 
