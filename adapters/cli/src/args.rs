@@ -154,6 +154,8 @@ The format is detected from the content of the file. Supported formats:
   Kubernetes  Deployment, StatefulSet, ReplicaSet, Job, JobSet, CronJob,
               PodTemplate, Pod, or a list of supported objects
 
+A Spark application needs no import: run it with Evenkeel's pod allocator.
+
 Anything that could not be carried over is listed with the reason, on standard
 error and at the end of the fleet file.
 

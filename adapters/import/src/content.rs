@@ -65,7 +65,9 @@ fn from_documents(documents: Vec<Value>) -> Result<(Vec<Object>, Omissions), Str
         let kind = kinds.find(|kind| !kind.is_empty());
         let subject = kind.map(|kind| format!("an object of kind {kind}"));
         let subject = subject.unwrap_or_else(|| "the input".to_owned());
-        return Err(format!("{subject} describes no executors; {FORMATS_HINT}"));
+        return Err(format!(
+            "{subject} describes no executors that can be imported; {FORMATS_HINT}"
+        ));
     }
     for document in &others {
         record_other(document, &mut rest);
@@ -129,7 +131,7 @@ mod tests {
         for (text, expected) in [
             (
                 "kind: Service\n",
-                "f: an object of kind Service describes no executors; see `evenkeel import --help`",
+                "f: an object of kind Service describes no executors that can be imported; see `evenkeel import --help`",
             ),
             ("fleet: a\ngroups: {}\n", "f: this is already a fleet file"),
             ("image: a\n", "f: the input is not a Kubernetes manifest"),
