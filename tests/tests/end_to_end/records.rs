@@ -67,10 +67,11 @@ pub async fn flight(env: &mut TestEnv) {
 
     let output = Command::new().arg("replay").arg(&record).run(TIMEOUT).await;
     assert_eq!(output.code(), Some(0), "{}", output.errors());
+    let is_step = |line: &&String| !line.starts_with(r#"{"fleet":"#);
+    let steps = lines[1..].iter().filter(is_step).count();
+    assert!(text.contains("CreateTimer"));
     assert!(
-        output
-            .text()
-            .contains(&format!("{} steps", lines.len() - 1)),
+        output.text().contains(&format!("{steps} steps")),
         "{}",
         output.text()
     );
@@ -95,8 +96,8 @@ pub async fn flight(env: &mut TestEnv) {
     })
     .await;
     assert_alteration_detected(&fleet, &lines, "an output", |step| {
-        let outputs = step["outputs"].as_array_mut().expect("outputs");
-        !outputs.is_empty() && outputs.pop().is_some()
+        let outputs = step.get_mut("outputs").and_then(Value::as_array_mut);
+        outputs.is_some_and(|outputs| outputs.pop().is_some())
     })
     .await;
 
