@@ -51,6 +51,10 @@ PROBE_INTERVAL_SECONDS = 10
 STALL_SECONDS = 90
 
 
+class SchedulerCrashError(Exception):
+    """Spark's scheduler has thrown an exception, which stops the application."""
+
+
 def class_log(name: str) -> Path:
     return SHARED / f"{name}-classes.log"
 
@@ -135,7 +139,7 @@ class Runner:
         self._active_at = 0.0
         self._log_start = 0
 
-    def play(self, drawn: Round) -> list[Result]:
+    def play(self, drawn: Round, quiet_seconds: float = QUIET_SECONDS) -> list[Result]:
         occupation = self._occupy()
         self._probe = None
         self._log_start = self.session.log_size()
@@ -143,7 +147,7 @@ class Runner:
         self._cases = {case.query.name: Progress(self.session, case, self.counts) for case in drawn.cases}
         departures = []
         for fault in drawn.faults:
-            self._wait("the cases wait for a fault", self._are_cases_waiting)
+            self._wait("the cases wait for a fault", lambda: self._are_cases_waiting(quiet_seconds))
             if fault.kind == "crash" and fault is not drawn.faults[0] and drawn.faults[0].kind != "crash":
                 self._record_moves()
             departures += self._inject(fault, self._victims.pop(0))
@@ -156,6 +160,10 @@ class Runner:
         self._occupants.clear()
         self._wait("the round has ended", lambda: all(reply.done() for reply in (occupation, *drops)))
         self.counts["cases"] += len(drawn.cases)
+        return self.results()
+
+    def results(self) -> list[Result]:
+        """Returns the results of the latest round so far."""
         return [case.result for case in self._cases.values()]
 
     def _record_moves(self) -> None:
@@ -171,8 +179,8 @@ class Runner:
         self._occupants = {task.executor: task for task in self.gate.waiting()}
         return reply
 
-    def _are_cases_waiting(self) -> bool:
-        return all(case.is_waiting() for case in self._cases.values()) and time.monotonic() - self._active_at > QUIET_SECONDS
+    def _are_cases_waiting(self, quiet_seconds: float) -> bool:
+        return all(case.is_waiting() for case in self._cases.values()) and time.monotonic() - self._active_at > quiet_seconds
 
     def _inject(self, fault: Fault, victim: int) -> list[int]:
         """Returns the victim, unless it stays."""
@@ -229,6 +237,8 @@ class Runner:
                 for case in self._cases.values():
                     case.result.outcomes.setdefault(outcomes.STALL, f"no task started for {STALL_SECONDS} s")
         elif now - self._probed_at > PROBE_INTERVAL_SECONDS:
+            if self._probe and self._probe.result().get("error") and self._has_logged("DAGSchedulerEventProcessLoop failed"):
+                raise SchedulerCrashError
             self._probe, self._probed_at = self.session.send(generated="probe", spec=None), now
 
     def _must_wait(self, task: Task) -> bool:
