@@ -85,7 +85,7 @@ fn dependencies_point_inwards() {
         ("operator", format!("{front_ends} http driver")),
         // These take the items that the facade does not export from the crates behind it.
         ("import", "evenkeel api port operator".to_owned()),
-        ("sim", "evenkeel api backend file runtime".to_owned()),
+        ("sim", "evenkeel api backend fake file runtime".to_owned()),
         ("kernel", String::new()),
         (
             "testing",

@@ -1,7 +1,7 @@
 # A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE
 format: 1
 seed: 1
-lasts: 900000
+lasts: 405008
 lease: true
 owner: false
 config: {"jitter":false}

@@ -1,7 +1,7 @@
 # A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE
 format: 1
 seed: 1
-lasts: 200000
+lasts: 19334
 lease: true
 owner: false
 config: {"growing":{"max_in_flight":1},"jitter":false}

@@ -1,0 +1,13 @@
+# A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE
+format: 1
+seed: 9973072775740174599
+lasts: 1172318
+lease: true
+owner: false
+config: {"jitter":false,"seed":3015485220}
+cluster: {"grace":30,"latency":5,"nodes":3,"pods-per-node":110,"schedule":16,"start":2000,"stop":1000}
+groups: {}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
+protections: {"annotations":false,"driver":"outside","lifetime":true,"restriction":true,"secrets":false,"shutdown-limit":false}
+happenings:
+  - {"admission":{"admission":"fails","lasts":1068298,"subject":"jobs"},"at":1060000}
