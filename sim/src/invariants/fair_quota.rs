@@ -14,6 +14,16 @@ use std::collections::{BTreeMap, BTreeSet};
 /// For how long a refusal shows that a group still cannot use the quota.
 const REFUSAL_VALIDITY: Span = Span::seconds(2);
 
+/// With any other reason, a group has a create to send. The status shows only one of its obstacles,
+/// so that need not be the quota.
+const AFTER_CREATE: [Unmet; 5] = [
+    Unmet::WaitingForAnswer,
+    Unmet::WaitingForSchedule,
+    Unmet::Starting,
+    Unmet::WaitingForRegistration,
+    Unmet::Excess,
+];
+
 /// Checks invariant L6.
 #[derive(Clone, Debug, Default)]
 pub struct FairQuota {
@@ -56,9 +66,12 @@ impl FairQuota {
             }
         }
         for (group, status) in &status.groups {
-            let waits = [Unmet::Quota, Unmet::Ramp].map(|reason| status.unmet.get(&reason));
+            let waits = status
+                .unmet
+                .iter()
+                .filter(|(it, _)| !AFTER_CREATE.contains(it));
             let due_at = |it: &Unfilled| it.until.unwrap_or(self.now).max(self.now);
-            if let Some(due_at) = waits.into_iter().flatten().map(due_at).min() {
+            if let Some(due_at) = waits.map(|(_, it)| due_at(it)).min() {
                 let since = self
                     .waiting
                     .entry((process, group.clone()))

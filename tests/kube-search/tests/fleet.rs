@@ -284,6 +284,8 @@ async fn deleted_timer_is_named_as_the_cause() {
     let reported = warnings(&mut fleet, Duration::from_secs(100)).await;
     let is_cause = |it: &String| it.contains(&timer) && it.contains("deleted by someone else");
     assert!(reported.iter().any(is_cause), "{reported:?}");
+    // The loss of the Lease cancels the create of a timer, which then deletes itself.
+    sleep(Duration::from_secs(600)).await;
     assert_eq!(
         (server.pods().len(), server.objects(Kind::Jobs).len()),
         (2, 1)

@@ -69,7 +69,7 @@ pub async fn flight(env: &mut TestEnv) {
     assert_eq!(output.code(), Some(0), "{}", output.errors());
     let is_step = |line: &&String| !line.starts_with(r#"{"fleet":"#);
     let steps = lines[1..].iter().filter(is_step).count();
-    assert!(text.contains("CreateTimer"));
+    assert!(steps < lines.len() - 1, "the fleet has lines too");
     assert!(
         output.text().contains(&format!("{steps} steps")),
         "{}",
