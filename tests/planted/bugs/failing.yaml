@@ -17,6 +17,9 @@ work-is-forgotten:
     - file: core/src/rules/fail/track_record.rs
       text: self.track_record.has_worked = true;
       becomes: self.track_record.has_worked = !PLANTED;
+    - file: core/src/rules/fail/track_record.rs
+      text: "pub(super) fn has_proven_template(&self) -> bool {"
+      becomes: "pub(super) fn has_proven_template(&self) -> bool { if PLANTED { return false; }"
 
 halt-stops-probes:
   rule: FAIL-1
