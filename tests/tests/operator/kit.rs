@@ -8,7 +8,11 @@ use evenkeel_tests::{
 };
 use futures::{StreamExt, future::ready, stream};
 use serde_json::{Value, json};
-use std::time::{Duration, Instant};
+use std::{
+    collections::HashMap,
+    sync::Mutex,
+    time::{Duration, Instant},
+};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
@@ -23,6 +27,8 @@ pub struct Cluster {
     port: u16,
     metrics_port: u16,
     operator: Option<Child>,
+    /// The token with which each pod has started, by its UID. Its Secret may change later.
+    tokens: Mutex<HashMap<String, String>>,
 }
 
 /// A running pod of a Fleet.
@@ -82,6 +88,7 @@ impl Cluster {
             port: free_port(),
             metrics_port: free_port(),
             operator: None,
+            tokens: Mutex::default(),
         };
         for namespace in ["system"].iter().chain(namespaces) {
             cluster.admin.create_namespace(namespace).await;
@@ -199,9 +206,12 @@ impl Cluster {
         };
         let token = variable("EVENKEEL_EXECUTOR_TOKEN");
         let source = &token["valueFrom"]["secretKeyRef"];
-        let token = match source["name"].as_str() {
-            None => text(&token["value"]),
-            Some(name) => {
+        let uid = text(&pod["metadata"]["uid"]);
+        let known = self.tokens.lock().expect("a lock").get(&uid).cloned();
+        let token = match (known, source["name"].as_str()) {
+            (Some(token), _) => token,
+            (None, None) => text(&token["value"]),
+            (None, Some(name)) => {
                 let namespace = text(&pod["metadata"]["namespace"]);
                 let path = format!("/api/v1/namespaces/{namespace}/secrets/{name}");
                 let secret = self.admin.get(&path).await.ok()?;
@@ -213,6 +223,7 @@ impl Cluster {
                 .ok()?
             }
         };
+        (self.tokens.lock().expect("a lock")).insert(uid, token.clone());
         let origin = format!("http://127.0.0.1:{}", self.port);
         let name = text(&pod["metadata"]["name"]);
         // A kubelet would expand this reference.
