@@ -65,13 +65,23 @@ impl FairQuota {
                 )?;
             }
         }
+        // The status lists a create that has to be sent again with those in flight.
+        let open_creates = |group: &Group| {
+            let model = ground_truth.processes.get(&process).into_iter();
+            let open = model.flat_map(|it| it.open_actions.values());
+            let is_create = |action: &Action| matches!(action, Action::Create { group: other, .. } if other == group);
+            open.filter(|it| is_create(&it.action)).count() as u64
+        };
         for (group, status) in &status.groups {
             let waits = status
                 .unmet
                 .iter()
                 .filter(|(it, _)| !AFTER_CREATE.contains(it));
             let due_at = |it: &Unfilled| it.until.unwrap_or(self.now).max(self.now);
-            if let Some(due_at) = waits.map(|(_, it)| due_at(it)).min() {
+            let unanswered = status.short_for(Unmet::WaitingForAnswer);
+            let retries = unanswered > 0 && unanswered > open_creates(group);
+            let due_at = waits.map(|(_, it)| due_at(it)).min();
+            if let Some(due_at) = due_at.or(retries.then_some(self.now)) {
                 let since = self
                     .waiting
                     .entry((process, group.clone()))
