@@ -1,4 +1,4 @@
-//! POOL: tells the core which pods' logs are in use, and keeps a hired executor's last output from
+//! POOL: reports to the core which pods' logs are in use, and keeps a hired executor's last output from
 //! everyone but its client.
 //!
 //! That output is removed from the pod before the core sees it, just as the core never sees a

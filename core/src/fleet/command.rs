@@ -36,7 +36,7 @@ pub enum Command {
     DiscardTargets,
     /// Request this shutdown on behalf of the engine.
     ShutDown(Shutdown),
-    /// Tell the user.
+    /// Warn the user.
     Warn(Warning),
     /// End the fleet, because the cluster allows no owner, for this reason.
     Fail(LifetimeError),
@@ -62,7 +62,7 @@ pub enum Write {
     Action(ActionWrite),
     /// Creates a Secret. Without owners, the request is a dry run.
     Secret(SecretId, Vec<(ExecutorId, Uid)>),
-    /// Tells cluster autoscalers whether they may remove an executor's node (SPOT).
+    /// Sets whether cluster autoscalers may remove an executor's node (SPOT).
     Annotate {
         /// The executor.
         executor: ExecutorId,

@@ -29,7 +29,7 @@ use crate::{
 };
 use std::{collections::BTreeMap, sync::Arc};
 
-/// What a [`FleetController`] needs to know of its cluster and its engine at the start.
+/// The properties of the cluster and the engine with which a [`FleetController`] starts.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
     /// How the cluster ties executors to their driver.

@@ -15,7 +15,7 @@ pub struct LifetimePolicy {
     pub on_drop: Option<Shutdown>,
 }
 
-/// Who chooses the executors' owner.
+/// The source of the executors' owner.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub enum OwnerChoice {
     /// The fleet chooses one that ends with the driver.

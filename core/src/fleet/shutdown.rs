@@ -83,3 +83,67 @@ fn waits_for_drain(controller: &Controller) -> bool {
         it.is_finishing_tasks(controller.config()) || it.is_draining() && snapshot.is_acting()
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        defaults,
+        input::{Checkpoint, DesiredChange, Failure},
+        output::Output,
+    };
+
+    /// Returns why and after how many seconds a shutdown is abandoned whose lists all fail.
+    fn abandon(lease: &LeaseResult) -> (Abandoned, u64) {
+        let mut controller = Controller::new(defaults::config(), "f".into());
+        let mut limit = ShutdownLimit {
+            limit: Some(Span::AUTO),
+            ..ShutdownLimit::default()
+        };
+        let shutdown = Input::Desired(DesiredChange {
+            shutdown: Some(Shutdown::Delete),
+            ..DesiredChange::default()
+        });
+        let mut inputs = vec![shutdown];
+        for second in 0..1000 {
+            let (now, mut outbox) = (Time(second * 1000), Outbox::default());
+            inputs.insert(0, Input::Wake);
+            while let Some(input) = inputs.pop() {
+                limit.on_input(&input);
+                controller.observe(now, input);
+                while let Some(output) = controller.poll() {
+                    inputs.extend(match output {
+                        Output::Lease(_) => Some(Input::Lease(lease.clone())),
+                        Output::List { request, .. } => Some(Input::Listed {
+                            request,
+                            started: now,
+                            outcome: Err(Failure::Unreachable.into()),
+                        }),
+                        _ => None,
+                    });
+                }
+            }
+            limit.run(now, &controller, &mut outbox);
+            if let Some(Command::Abandon(reason)) = outbox.commands.pop_front() {
+                return (reason, second);
+            }
+        }
+        panic!("the shutdown is never abandoned");
+    }
+
+    #[test]
+    fn shutdown_without_the_lease_is_abandoned_after_2_seconds() {
+        let lease = LeaseResult::Failed(Failure::Unreachable);
+        assert_eq!(abandon(&lease), (Abandoned::NeverLed, 2));
+    }
+
+    #[test]
+    fn shutdown_without_a_list_is_abandoned_after_15_seconds() {
+        let lease = LeaseResult::Held {
+            incarnation: 1,
+            until: Time(60_000),
+            memory: Checkpoint::default(),
+        };
+        assert_eq!(abandon(&lease), (Abandoned::NeverListed, 15));
+    }
+}

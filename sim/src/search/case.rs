@@ -1,4 +1,4 @@
-//! What the seed loop, the shrinker and the replay need from the test cases of a simulation.
+//! The interface of a simulation's test cases to the seed loop, the shrinker and the replay.
 
 use crate::{
     case_file::{ExpectedViolation, ParseError},

@@ -31,7 +31,7 @@ pub struct Terms {
     pub timeout: Option<Span>,
 }
 
-/// What a waiting executor states about itself.
+/// A waiting executor's description of itself.
 #[derive(Clone, Debug, Default)]
 pub struct Standby {
     /// The versions of its software.

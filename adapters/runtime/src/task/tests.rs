@@ -1,3 +1,5 @@
+//! Tests the fleet's task on the fake cluster.
+
 use crate::{Fleet, GroupSpec};
 use evenkeel_core::{
     config::{Claims, Config, EngineMode, GroupConfig},

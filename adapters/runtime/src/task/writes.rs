@@ -17,7 +17,7 @@ use evenkeel_port::{
 use std::sync::Arc;
 use tokio::time::timeout;
 
-/// What a request needs on its way to the cluster.
+/// The context of a request on its way to the cluster.
 struct Sender {
     clock: Clock,
     cluster: Arc<dyn Cluster>,

@@ -1,4 +1,4 @@
-//! LIVE-3: tells a cluster that enforces the lifetime itself how long the executors may live.
+//! LIVE-3: passes the executors' lifetime to a cluster that enforces it by itself.
 
 use super::{
     lane::Lane,

@@ -55,7 +55,7 @@ pub(in crate::fleet) struct Ownership {
     /// The owner that the binder has chosen last. A recreated one may have replaced it since.
     chosen: Option<OwnerReference>,
     current: CurrentOwner,
-    /// Whether the controller has been told of an acquisition.
+    /// Whether the controller has been notified of an acquisition.
     has_started: bool,
     /// The kind of the current problem, and when to report it, unless that has been done.
     problem: Option<(Discriminant<Warning>, Option<Time>)>,

@@ -32,7 +32,7 @@ impl Driver {
     }
 }
 
-/// Returns a template whose jobs tell the scheduler their version.
+/// Returns a template whose jobs show their version to the scheduler.
 pub(super) fn template(version: usize, is_fallback: bool) -> PodTemplate {
     let mut template = JobTemplate::new(["worker"]).env("VERSION", &version.to_string());
     if is_fallback {

@@ -37,7 +37,7 @@ impl Subject {
     }
 }
 
-/// What admission control does with one kind of object.
+/// The effect of admission control on one kind of object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
