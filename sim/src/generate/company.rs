@@ -1,7 +1,9 @@
 //! Generates the faults of a company's cluster, for a fleet with all its protections.
 
 use super::{Generator, Mix, Size};
-use crate::test_case::{DriverPlace, Event, Happening, Kind, Protections, TestCase};
+use crate::test_case::{
+    DriverPlace, Event, Happening, Kind, Protections, SpecChange, TestCase, Verb,
+};
 use evenkeel::core::{Span, Time};
 use evenkeel::fake::{Admission, Subject};
 
@@ -75,12 +77,54 @@ fn add(rng: &mut Generator, case: &mut TestCase, kinds: &[Kind]) {
             });
             for (after, what) in fault(rng, *kind) {
                 let at = at.after(after);
+                add_need_for_secrets(rng, case, at, &what);
                 case.happenings.push(Happening { at, what });
             }
         }
     }
+    add_failing_shutdown(rng, case);
     case.happenings.retain(|it| it.at.0 < lasts.0);
     case.happenings.sort_by_key(|it| it.at);
+}
+
+/// Lets a fault of Secrets meet pods that need one. A pod's Secret can also fail after its dry run.
+fn add_need_for_secrets(rng: &mut Generator, case: &mut TestCase, at: Time, event: &Event) {
+    let Event::Admission {
+        subject: Subject::Secrets,
+        lasts,
+        ..
+    } = event
+    else {
+        return;
+    };
+    case.protections.secrets = true;
+    let groups = Vec::from_iter(case.groups.keys().cloned());
+    let group = rng.choose(&groups);
+    let change = |at, target| Happening {
+        at,
+        what: Event::Wish(SpecChange::Target {
+            group: group.clone(),
+            target,
+        }),
+    };
+    let at = match rng.percent(50) {
+        true => at.after(Span(rng.below(lasts.0))),
+        false => at.before(Span(rng.below(6 * case.cluster.latency.0))),
+    };
+    let target = 1 + rng.below(4);
+    case.happenings
+        .extend([change(at.before(Span::seconds(120)), 0), change(at, target)]);
+}
+
+/// Sometimes lets the deletes of a shutdown fail for longer than its limit.
+fn add_failing_shutdown(rng: &mut Generator, case: &mut TestCase) {
+    if case.ends.is_some() && case.protections.shutdown_limit && rng.percent(30) {
+        let at = Time(rng.below(case.lasts.0 / 3));
+        let (verb, lasts) = (Verb::Delete, rng.span(600_000, 1_500_000));
+        let what = Event::Deny { verb, lasts };
+        case.happenings.push(Happening { at, what });
+        case.ends_at = Some(at.after(Span(1)));
+    }
 }
 
 /// Returns the events of one fault, each with its offset.

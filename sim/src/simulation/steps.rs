@@ -30,6 +30,7 @@ impl Simulation {
             return process.buffered_events.push(event);
         }
         let at = process.local_time(now);
+        process.history.secrets.on_event(now, &event);
         process.fleet.observe(at, event);
         self.detect_livelock(now);
         let (mut has_stepped, mut has_ended) = (false, false);
@@ -57,6 +58,7 @@ impl Simulation {
             self.step(index, at, input);
             has_stepped = true;
         }
+        self.check_secret_retries(index);
         if self.setup.protections.shutdown_limit {
             self.check_shutdown_limit(index);
         }
@@ -139,7 +141,10 @@ impl Simulation {
         let serial = process.serial;
         match command {
             Command::Output(output) => self.interpret(serial, at, output),
-            Command::Write(id, write) => self.send_write(index, at, id, write),
+            Command::Write(id, write) => {
+                process.history.secrets.on_write(id, &write);
+                self.send_write(index, at, id, write);
+            }
             Command::Owner(id, request) => self.send_owner_request(serial, id, request),
             Command::SetOwner(owner) => process.requests.owner = owner,
             Command::RestrictPods => process.requests.templates.set_restricted(true),

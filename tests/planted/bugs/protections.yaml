@@ -143,6 +143,16 @@ secret-ends-with-its-owner:
       text: "secret.owners.remove(&executor);"
       becomes: "if !PLANTED { secret.owners.remove(&executor); }"
 
+secret-of-a-pod-is-not-retried:
+  rule: LIVE-3
+  what: a failed create of a Secret is not repeated
+  found-by: [S32]
+  mix: company
+  edits:
+    - file: core/src/fleet/secrets.rs
+      text: "self.due_at = retries.then(|| now.after(delay));"
+      becomes: "self.due_at = (retries && !PLANTED).then(|| now.after(delay));"
+
 restricted-pod-is-not-tried:
   rule: FAIL-3
   what: a pod that Pod Security admission rejects is not retried with its restricted variant

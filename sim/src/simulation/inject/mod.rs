@@ -42,7 +42,7 @@ impl Simulation {
         assert!(is_applied, "no module applies {event:?}");
     }
 
-    /// Tells the checks of the protections about a fault that may excuse their failure.
+    /// Records a fault that may excuse the failure of a protection.
     fn note_fault(&mut self, event: &Event) {
         if event.kind().is_none()
             || event.is_wanted()
@@ -59,7 +59,21 @@ impl Simulation {
         }
         self.secret_history.is_disturbed |= !matches!(
             event,
-            Event::Pod { .. } | Event::Report { .. } | Event::NodeLost { .. }
+            Event::Pod { .. }
+                | Event::Report { .. }
+                | Event::NodeLost { .. }
+                | Event::Sidecar { .. }
+                | Event::Engine(_)
+                | Event::Unschedulable(_)
+                | Event::PullError { .. }
+                | Event::SlowStart { .. }
+                | Event::SlowStop { .. }
+                | Event::KubeletRejects(_)
+                | Event::NeverReady(_)
+                | Event::Admission {
+                    subject: Subject::Jobs,
+                    ..
+                }
         );
         self.on_driver_disturbed();
     }

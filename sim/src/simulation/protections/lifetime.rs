@@ -37,7 +37,7 @@ const EXPIRES_WITHIN: Span = Span::seconds(10 * 60 + 5);
 const MAX_REQUESTS: (Span, usize, usize) = (Span::seconds(600), 300, 60);
 const MAX_TIMERS: usize = 3;
 
-/// What has happened to the owner of a fleet's executors.
+/// The history of the owner of a fleet's executors.
 #[derive(Debug, Default)]
 pub(in crate::simulation) struct OwnerHistory {
     /// The owner that the fleet's Lease records.
@@ -53,7 +53,7 @@ pub(in crate::simulation) struct OwnerHistory {
     checked_at: Time,
 }
 
-/// What one process has done about the owner.
+/// One process's requests for its protections.
 #[derive(Debug, Default)]
 pub(in crate::simulation) struct DriverHistory {
     /// The pods whose owner was gone when the process started, unless it could not find that out.
@@ -67,6 +67,7 @@ pub(in crate::simulation) struct DriverHistory {
     /// When the process last ran without a shutdown, or waited for a drain.
     pub drained_at: Time,
     pub has_given_up: bool,
+    pub secrets: super::secrets::SecretAttempts,
 }
 
 impl DriverHistory {

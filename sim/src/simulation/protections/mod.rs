@@ -1,7 +1,7 @@
 //! Executes and checks the requests of a fleet's [protections](crate::test_case::Protections).
 //!
 //! The fleet's own Lease is never garbage-collected here. A process that starts without it reuses
-//! executor ids, which the other invariants cannot tell apart.
+//! executor ids, which the other invariants cannot distinguish.
 
 mod at_rest;
 mod lifetime;
@@ -15,7 +15,7 @@ pub(super) use secrets::SecretHistory;
 
 use evenkeel::core::observed::{Input, Outcome};
 
-/// Returns whether `input` tells the controller that Pod Security admission has rejected a pod.
+/// Returns whether `input` reports that Pod Security admission has rejected a pod.
 pub(super) fn pod_security_rejection(input: &Input) -> bool {
     let Input::Answered {
         outcome: Outcome::Refused(refusal),

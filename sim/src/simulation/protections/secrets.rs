@@ -1,16 +1,53 @@
 //! Keeps pods from starting without their Secrets, and checks those.
 //!
 //! **S32**: a driver creates no pod while the cluster refuses all its Secrets, and the pods of one
-//! incarnation share theirs.
+//! incarnation share theirs. While a pod waits for a Secret whose create has failed, the driver
+//! repeats that create.
 
 use crate::simulation::Simulation;
 use evenkeel::fake::{Admission, Subject};
 use evenkeel::{
-    core::{Name, Time, Uid, observed::Outcome},
+    core::{
+        Name, Span, Time, Uid,
+        fleet::{CommandId, Event, SecretId, Write},
+        observed::Outcome,
+        plan::Class,
+    },
     fake::Kind,
 };
 use serde_json::Value;
 use std::collections::BTreeMap;
+
+/// How long a driver that acts may wait before it repeats the create of a Secret.
+const MAX_RETRY_DELAY: Span = Span::seconds(90);
+
+/// One process's creates of Secrets.
+#[derive(Debug, Default)]
+pub(in crate::simulation) struct SecretAttempts {
+    in_flight: BTreeMap<CommandId, SecretId>,
+    /// Since when the process could have repeated each create that has failed.
+    failed: BTreeMap<SecretId, Time>,
+}
+
+impl SecretAttempts {
+    pub fn on_write(&mut self, id: CommandId, write: &Write) {
+        if let Write::Secret(secret, owners) = write
+            && !owners.is_empty()
+        {
+            self.failed.remove(secret);
+            self.in_flight.insert(id, *secret);
+        }
+    }
+
+    pub fn on_event(&mut self, now: Time, event: &Event) {
+        if let Event::Written(id, outcome) = event
+            && let Some(secret) = self.in_flight.remove(id)
+            && matches!(outcome, Outcome::Refused(_) | Outcome::Unclear(_))
+        {
+            self.failed.insert(secret, now);
+        }
+    }
+}
 
 /// The state of a fleet's Secrets.
 #[derive(Debug, Default)]
@@ -26,6 +63,27 @@ pub(in crate::simulation) struct SecretHistory {
 impl Simulation {
     pub(super) fn has_secret(&self, name: &str) -> bool {
         self.world.objects(Kind::Secrets).any(|it| it.name == name)
+    }
+
+    pub(in crate::simulation) fn check_secret_retries(&mut self, index: usize) {
+        let (now, process) = (self.world.now(), &mut self.processes[index]);
+        let (snapshot, history) = (process.fleet.controller().snapshot(), &mut process.history);
+        let failed = &mut history.secrets.failed;
+        failed.retain(|secret, since| {
+            *since = match snapshot.is_acting() {
+                true => history.resumed_at.max(*since),
+                false => now,
+            };
+            snapshot.executors().any(|(id, it)| {
+                SecretId::of(id) == *secret && it.counts() && it.class() == Some(Class::Pending)
+            })
+        });
+        if failed.values().any(|at| now.since(*at) > MAX_RETRY_DELAY) {
+            self.violate(
+                "S32",
+                "a pod waits for a Secret whose create is not repeated",
+            );
+        }
     }
 
     /// Holds a new pod until its Secret exists.
