@@ -15,13 +15,17 @@ allNamespaces: false
 # They are kept on uninstall, because other releases need them, and deleting the resource would delete all workers.
 clusterResources: true
 
-# How tasks are protected from evictions. With the first two, any Fleet's owner can delay the drain of a node.
+# How tasks are protected from evictions. With the first two, any Fleet's owner can delay the drain of a node, up to
+# maxEvictionTimeout, and the operator may watch the nodes, and the Events in the namespace `default`.
 #   webhook  An eviction drains the worker. This needs a ValidatingWebhookConfiguration.
 #   budget   A standing PodDisruptionBudget blocks all evictions, and the operator moves the workers off cordoned nodes.
 #   none     An eviction interrupts the task.
 drainProtection: webhook
 # What happens to a worker's eviction while no operator answers. Fail refuses it, and Ignore lets it interrupt the task.
 webhookFailurePolicy: Fail
+# How long a worker's tasks may delay its eviction, such as 30m, whatever its Fleet allows. The worker then receives SIGTERM.
+# If this is empty, only the Fleet's evictionTimeout and busyTimeout apply.
+maxEvictionTimeout: ""
 
 # Whether Fleets may set workloadRef. The operator may then read and scale the Deployments of the namespaces that it serves, and
 # list their HorizontalPodAutoscalers.

@@ -135,6 +135,44 @@ spec:
   policyName: operator-token.evenkeel.dev
   validationActions: [Deny]
 ---
+# RBAC cannot select Secrets by a pattern. This policy limits the operator to its own Secret and to those with the workers' tokens.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: operator-secrets.evenkeel.dev
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [""]
+      apiVersions: [v1]
+      operations: [CREATE, UPDATE, DELETE]
+      resources: [secrets]
+  matchConditions:
+  - name: operator
+    expression: request.userInfo.username.matches('^system:serviceaccount:[^:]+:evenkeel-operator$')
+  validations:
+  - expression: request.operation != 'DELETE'
+    reason: Forbidden
+    message: evenkeel-operator may not delete Secrets
+  - expression: >-
+      [object, oldObject].filter(it, it != null).all(it, it.?type.orValue('Opaque') == 'Opaque' && (
+      it.metadata.name == 'evenkeel-operator' ? request.userInfo.username.split(':')[2] == request.namespace :
+      it.?immutable.orValue(false) && it.metadata.?labels[?'evenkeel.dev/fleet'].hasValue() &&
+      it.metadata.name.startsWith(it.metadata.labels['evenkeel.dev/fleet'] + '-exec-')))
+    reason: Forbidden
+    message: evenkeel-operator may write only its own Secret and those with its workers' tokens
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: operator-secrets.evenkeel.dev
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  policyName: operator-secrets.evenkeel.dev
+  validationActions: [Deny]
+---
 # A webhook can read and refuse any request in the cluster. The operator may therefore only complete the one that the chart installs.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

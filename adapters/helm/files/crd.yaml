@@ -58,6 +58,10 @@ spec:
                 - Request
                 - SIGTERM
                 type: string
+              evictionTimeout:
+                description: "How long a worker's tasks may delay its eviction, as in the drain of a node. busyTimeout applies too. Takes a duration (90s, 1h30m), or never. Default: never."
+                pattern: "^(never|0+|([0-9]+(ms|s|m|h))+)$"
+                type: string
               maxPending:
                 description: "Maximum workers that are requested, created or pending. Takes a whole number, or none. Default: none."
                 minimum: 0.0
@@ -3876,6 +3880,14 @@ spec:
               replicas:
                 description: "Workers that exist and are not being removed."
                 type: integer
+              reportingHabits:
+                additionalProperties:
+                  enum:
+                  - Steady
+                  - Pauses
+                  type: string
+                description: "Whether the workers of each template report steadily during their tasks, by the template's hash."
+                type: object
               reportingTemplates:
                 description: "Hashes of the templates whose workers report."
                 items:

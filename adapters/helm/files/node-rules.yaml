@@ -1,4 +1,4 @@
-# With standing budgets, the operator's only permission outside namespaces.
+# Unless drainProtection is none, the operator watches for nodes that are about to be drained or lost.
 - apiGroups: [""]
   resources: [nodes]
-  verbs: [list, watch]
+  verbs: [get, list, watch]

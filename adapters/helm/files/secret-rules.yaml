@@ -3,7 +3,3 @@
   resources: [secrets]
   resourceNames: [evenkeel-operator]
   verbs: [get, patch]
-# If this namespace is deleted, it removes the Fleets' finalizers before it exits.
-- apiGroups: [""]
-  resources: [namespaces]
-  verbs: [get]

@@ -69,6 +69,9 @@ spec:
         {{- else if eq $protection "budget" }}
         - --standing-budgets
         {{- end }}
+        {{- with .Values.maxEvictionTimeout }}
+        - --max-eviction-timeout={{ . }}
+        {{- end }}
         {{- if .Values.allNamespaces }}
         - --all-namespaces
         {{- end }}
