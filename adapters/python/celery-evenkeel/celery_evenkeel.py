@@ -4,7 +4,8 @@ Call `install(app)` where the app is defined, and set `self_reporting: true` in 
 then reports for all pool processes, so run one `celery worker` per executor.
 
 Evenkeel deletes a worker only after the worker has confirmed that it has no task and takes no more. A worker that has been
-admitted once can therefore keep taking tasks while the driver is unreachable.
+admitted once can therefore keep taking tasks while the driver is unreachable. A new or restarted worker waits for the driver's
+first decision, or until its reports have failed for 10 seconds, so that an outage of the driver does not stop the queue.
 
 A worker that receives `stop` ends in three steps:
 
@@ -49,6 +50,8 @@ GRANT_DURATION = 1.0
 REQUEST_TIMEOUT = 2.0
 #: Seconds for which an exiting worker retries its `drained` report.
 CONFIRM_TIMEOUT = 5.0
+#: Seconds for which the reports of a starting worker must have failed before it takes tasks without a decision.
+ADMISSION_TIMEOUT = 10.0
 
 
 def install(app: Celery) -> None:
@@ -74,7 +77,15 @@ class _Driver:
             handlers.append(urllib.request.HTTPSHandler(context=tls))
         self._opener = urllib.request.build_opener(*handlers)
         self._problem: str | None = None
-        self.is_reachable = True
+        self._failing_since: float | None = None
+
+    @property
+    def is_reachable(self) -> bool:
+        return self._failing_since is None
+
+    def has_failed_for(self, seconds: float) -> bool:
+        since = self._failing_since
+        return since is not None and time.monotonic() - since >= seconds
 
     def send(self, state: str, sequence: int, tasks: int) -> str:
         """Sends a report. Returns `continue`, `stop`, or `wait` if there is no decision."""
@@ -94,7 +105,11 @@ class _Driver:
             problem = f"the driver is unreachable: {error}"
         if problem is not None and problem != self._problem:
             logger.warning("Evenkeel: %s", problem)
-        self._problem, self.is_reachable = problem, problem is None
+        self._problem = problem
+        if problem is None:
+            self._failing_since = None
+        elif self._failing_since is None:
+            self._failing_since = time.monotonic()
         return reply
 
 
@@ -113,8 +128,8 @@ class _Reporter:
         self._last_state: str | None = None
         self._last_sent_at = 0.0
         self.is_stopping = False
-        #: Set by the first `continue` or `stop`.
-        self.has_decision = threading.Event()
+        #: Set by the first `continue` or `stop`, or once reports have failed for `ADMISSION_TIMEOUT`.
+        self.may_start = threading.Event()
 
     def may_take_task(self) -> bool:
         """Asks the driver, unless a recent report covers the task or the driver is unreachable."""
@@ -128,7 +143,7 @@ class _Reporter:
 
     def report_if_due(self) -> None:
         """Reports a change of state, or repeats the last report."""
-        interval = REPORT_INTERVAL if self.has_decision.is_set() else 2 * POLL_INTERVAL
+        interval = REPORT_INTERVAL if self.may_start.is_set() else 2 * POLL_INTERVAL
         with self._lock:
             is_due = self._state() != self._last_state or time.monotonic() - self._last_sent_at >= interval
         if is_due:
@@ -153,7 +168,12 @@ class _Reporter:
             logger.warning("Evenkeel: this worker was chosen for removal; it finishes its running tasks and exits")
             self.is_stopping = True
         if reply in ("continue", "stop"):
-            self.has_decision.set()
+            self.may_start.set()
+        elif not self.may_start.is_set() and self._driver.has_failed_for(ADMISSION_TIMEOUT):
+            logger.warning(
+                "Evenkeel: reports have failed for %g s; this worker takes tasks without the driver", ADMISSION_TIMEOUT
+            )
+            self.may_start.set()
         return reply
 
 
@@ -273,7 +293,7 @@ class _ReportingStep(bootsteps.StartStopStep):  # type: ignore[misc]
         if self._thread.ident is None:
             self._thread.start()
         # Until the first decision, the delete of a pod that seemed to be pending may still take effect.
-        while not self._reporter.has_decision.wait(POLL_INTERVAL):
+        while not self._reporter.may_start.wait(POLL_INTERVAL):
             worker_state.maybe_shutdown()
         self._is_connected = True
         if self._reporter.is_stopping:

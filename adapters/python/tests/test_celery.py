@@ -5,9 +5,12 @@ celery_matrix.py tests worker processes with real brokers.
 
 from __future__ import annotations
 
+import socket
 import threading
+import time
 import uuid
 from contextlib import ExitStack
+from types import SimpleNamespace
 
 import pytest
 from celery import Celery, Task, signals
@@ -233,6 +236,45 @@ def test_worker_needs_one_grant_and_then_works_without_the_driver(driver, worker
     driver.reply = lambda state: 503
     worker.task.delay("second")
     until(lambda: worker.started == ["first", "second"])
+
+
+@pytest.mark.parametrize("failure", ["no listener", "an error"])
+def test_new_worker_takes_tasks_once_its_reports_have_failed(driver, worker, monkeypatch, failure):
+    monkeypatch.setattr(celery_evenkeel, "ADMISSION_TIMEOUT", 1)
+    driver.reply = lambda state: 503
+    worker.task.delay("first")
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        if failure == "no listener":
+            monkeypatch.setenv("EVENKEEL_URL", f"http://127.0.0.1:{closed.getsockname()[1]}")
+        began = time.monotonic()
+        worker.start()
+        until(lambda: worker.started)
+    assert time.monotonic() - began >= 1
+
+
+def test_worker_that_started_without_the_driver_reports_its_task_and_drains(driver, worker, monkeypatch):
+    monkeypatch.setattr(celery_evenkeel, "ADMISSION_TIMEOUT", 0.1)
+    driver.reply = lambda state: 503
+    worker.task.delay("running")
+    worker.start()
+    until(lambda: worker.started)
+    driver.reply = lambda state: "stop"
+    assert driver.next_states(5) == {"busy"}
+    worker.proceed.set()
+    until(lambda: "drained" in driver.states())
+
+
+def test_only_uninterrupted_failures_admit_a_worker(driver, monkeypatch):
+    reporter = celery_evenkeel._Reporter(count_tasks=lambda: 0)
+    clock = SimpleNamespace(monotonic_ns=time.monotonic_ns)
+    monkeypatch.setattr(celery_evenkeel, "time", clock)
+    steps = [(0, 503), (9, 503), (10, "wait"), (30, "wait"), (31, 503), (40, 503), (41, 503)]
+    for now, reply in steps:
+        assert not reporter.may_start.is_set()
+        clock.monotonic, driver.reply = lambda now=now: now, lambda state, reply=reply: reply
+        reporter.report_if_due()
+    assert reporter.may_start.is_set()
 
 
 def test_worker_runs_unprotected_if_its_group_is_not_self_reporting(driver, worker):
