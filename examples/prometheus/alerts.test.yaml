@@ -93,3 +93,58 @@ tests:
     alertname: EvenkeelDriverGone
     exp_alerts:
     - {exp_labels: {severity: page, job: evenkeel}, exp_annotations: *gone}
+- name: a worker of Fleet a never finishes its task, and one of Fleet b finishes in time
+  interval: 1m
+  input_series:
+  - {series: 'evenkeel_longest_drain_seconds{namespace="shop",fleet="a"}', values: '0+60x400'}
+  - {series: 'evenkeel_longest_eviction_seconds{namespace="shop",fleet="a"}', values: '0+60x400'}
+  - {series: 'evenkeel_longest_drain_seconds{namespace="shop",fleet="b"}', values: '0+60x360 0x40'}
+  - {series: 'evenkeel_longest_eviction_seconds{namespace="shop",fleet="b"}', values: '0+60x10 0x390'}
+  alert_rule_test:
+  - eval_time: 10m
+    alertname: EvenkeelLongEviction
+  - eval_time: 11m
+    alertname: EvenkeelLongEviction
+    exp_alerts:
+    - exp_labels: {severity: ticket, namespace: shop, fleet: a}
+      exp_annotations:
+        summary: A worker of Fleet a has delayed its eviction for 11m 0s
+        runbook: docs/operating.md#conditions-of-a-fleet-resource
+  - eval_time: 6h
+    alertname: EvenkeelLongDrain
+  - eval_time: 6h1m
+    alertname: EvenkeelLongDrain
+    exp_alerts:
+    - exp_labels: {severity: ticket, namespace: shop, fleet: a}
+      exp_annotations:
+        summary: A worker of Fleet a has been draining for 6h 1m 0s
+        runbook: docs/operating.md#conditions-of-a-fleet-resource
+- name: the workers of Fleet a stay silent through a failover, and those of Fleet b recover
+  interval: 1m
+  input_series:
+  - {series: 'evenkeel_silent_workers{namespace="shop",fleet="a",instance="1"}', values: '2x4 stale'}
+  - {series: 'evenkeel_silent_workers{namespace="shop",fleet="a",instance="2"}', values: '_x5 2x20'}
+  - {series: 'evenkeel_silent_workers{namespace="shop",fleet="b",instance="2"}', values: '3x8 0x20'}
+  alert_rule_test:
+  - eval_time: 9m
+    alertname: EvenkeelSilentWorkers
+  - eval_time: 10m
+    alertname: EvenkeelSilentWorkers
+    exp_alerts:
+    - exp_labels: {severity: ticket, namespace: shop, fleet: a}
+      exp_annotations: {summary: Fleet a has 2 silent workers, runbook: docs/operating.md#conditions-of-a-fleet-resource}
+- name: the webhook in namespace a fails, and that in b recovers
+  interval: 1m
+  input_series:
+  - {series: 'evenkeel_webhook_healthy{namespace="a"}', values: '1x4 0x20'}
+  - {series: 'evenkeel_webhook_healthy{namespace="b"}', values: '1x4 0x3 1x20'}
+  alert_rule_test:
+  - eval_time: 9m
+    alertname: EvenkeelWebhookFailing
+  - eval_time: 10m
+    alertname: EvenkeelWebhookFailing
+    exp_alerts:
+    - exp_labels: {severity: page, namespace: a}
+      exp_annotations:
+        summary: The eviction webhook in namespace a is failing
+        runbook: docs/operating.md#conditions-of-a-fleet-resource

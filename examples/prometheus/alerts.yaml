@@ -1,4 +1,4 @@
-# Prometheus alerts on the metrics that a driver serves at /metrics. docs/operating.md has a section for each.
+# Prometheus alerts on the metrics that a driver or the operator serves at /metrics. Each links to a section of docs/operating.md.
 #
 #   promtool test rules alerts.test.yaml
 #
@@ -124,3 +124,44 @@ groups:
     annotations:
       summary: "Fleet {{ $labels.fleet }} has unresolved findings"
       runbook: docs/operating.md#findings
+
+# While a worker delays its eviction, its Fleet's PodDisruptionBudget has too few healthy pods by design. Exclude these budgets from
+# kube-prometheus' KubePdbNotEnoughHealthyPods, which fires after 15 minutes, and rely on EvenkeelLongEviction instead.
+- name: evenkeel-operator
+  rules:
+  # A worker that was chosen for removal still has a task, which may hang. Raise the threshold above your longest task, or end such
+  # tasks with busyTimeout.
+  - alert: EvenkeelLongDrain
+    expr: max by (namespace, fleet) (evenkeel_longest_drain_seconds) > 6 * 3600
+    labels: {severity: ticket}
+    annotations:
+      summary: "A worker of Fleet {{ $labels.fleet }} has been draining for {{ $value | humanizeDuration }}"
+      runbook: docs/operating.md#conditions-of-a-fleet-resource
+
+  # A worker's task delays the drain of its node. Keep the threshold below the time after which your node upgrades fail or delete
+  # the pod, or set evictionTimeout.
+  - alert: EvenkeelLongEviction
+    expr: max by (namespace, fleet) (evenkeel_longest_eviction_seconds) > 10 * 60
+    labels: {severity: ticket}
+    annotations:
+      summary: "A worker of Fleet {{ $labels.fleet }} has delayed its eviction for {{ $value | humanizeDuration }}"
+      runbook: docs/operating.md#conditions-of-a-fleet-resource
+
+  # Workers do not report, so scale-in and rollouts may wait for them. The delay tolerates a restart.
+  - alert: EvenkeelSilentWorkers
+    expr: max by (namespace, fleet) (evenkeel_silent_workers) > 0
+    for: 10m
+    labels: {severity: ticket}
+    annotations:
+      summary: "Fleet {{ $labels.fleet }} has {{ $value }} silent workers"
+      runbook: docs/operating.md#conditions-of-a-fleet-resource
+
+  # The API server does not reach the eviction webhook. Depending on webhookFailurePolicy, evictions of workers either fail, which
+  # blocks node drains, or interrupt tasks.
+  - alert: EvenkeelWebhookFailing
+    expr: max by (namespace) (evenkeel_webhook_healthy) == 0
+    for: 5m
+    labels: {severity: page}
+    annotations:
+      summary: "The eviction webhook in namespace {{ $labels.namespace }} is failing"
+      runbook: docs/operating.md#conditions-of-a-fleet-resource
