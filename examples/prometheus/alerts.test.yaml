@@ -109,7 +109,7 @@ tests:
     - exp_labels: {severity: ticket, namespace: shop, fleet: a}
       exp_annotations:
         summary: A worker of Fleet a has delayed its eviction for 11m 0s
-        runbook: docs/operating.md#conditions-of-a-fleet-resource
+        runbook: docs/operating.md#a-drain-takes-long
   - eval_time: 6h
     alertname: EvenkeelLongDrain
   - eval_time: 6h1m
@@ -118,7 +118,7 @@ tests:
     - exp_labels: {severity: ticket, namespace: shop, fleet: a}
       exp_annotations:
         summary: A worker of Fleet a has been draining for 6h 1m 0s
-        runbook: docs/operating.md#conditions-of-a-fleet-resource
+        runbook: docs/operating.md#a-drain-takes-long
 - name: the workers of Fleet a stay silent through a failover, and those of Fleet b recover
   interval: 1m
   input_series:
@@ -132,7 +132,7 @@ tests:
     alertname: EvenkeelSilentWorkers
     exp_alerts:
     - exp_labels: {severity: ticket, namespace: shop, fleet: a}
-      exp_annotations: {summary: Fleet a has 2 silent workers, runbook: docs/operating.md#conditions-of-a-fleet-resource}
+      exp_annotations: {summary: Fleet a has 2 silent workers, runbook: docs/operating.md#workers-are-silent}
 - name: the webhook in namespace a fails, and that in b recovers
   interval: 1m
   input_series:
@@ -147,4 +147,4 @@ tests:
     - exp_labels: {severity: page, namespace: a}
       exp_annotations:
         summary: The eviction webhook in namespace a is failing
-        runbook: docs/operating.md#conditions-of-a-fleet-resource
+        runbook: docs/operating.md#the-webhook-is-unreachable

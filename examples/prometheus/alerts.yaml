@@ -136,7 +136,7 @@ groups:
     labels: {severity: ticket}
     annotations:
       summary: "A worker of Fleet {{ $labels.fleet }} has been draining for {{ $value | humanizeDuration }}"
-      runbook: docs/operating.md#conditions-of-a-fleet-resource
+      runbook: docs/operating.md#a-drain-takes-long
 
   # A worker's task delays the drain of its node. Keep the threshold below the time after which your node upgrades fail or delete
   # the pod, or set evictionTimeout.
@@ -145,7 +145,7 @@ groups:
     labels: {severity: ticket}
     annotations:
       summary: "A worker of Fleet {{ $labels.fleet }} has delayed its eviction for {{ $value | humanizeDuration }}"
-      runbook: docs/operating.md#conditions-of-a-fleet-resource
+      runbook: docs/operating.md#a-drain-takes-long
 
   # Workers do not report, so scale-in and rollouts may wait for them. The delay tolerates a restart.
   - alert: EvenkeelSilentWorkers
@@ -154,7 +154,7 @@ groups:
     labels: {severity: ticket}
     annotations:
       summary: "Fleet {{ $labels.fleet }} has {{ $value }} silent workers"
-      runbook: docs/operating.md#conditions-of-a-fleet-resource
+      runbook: docs/operating.md#workers-are-silent
 
   # The API server does not reach the eviction webhook. Depending on webhookFailurePolicy, evictions of workers either fail, which
   # blocks node drains, or interrupt tasks.
@@ -164,4 +164,4 @@ groups:
     labels: {severity: page}
     annotations:
       summary: "The eviction webhook in namespace {{ $labels.namespace }} is failing"
-      runbook: docs/operating.md#conditions-of-a-fleet-resource
+      runbook: docs/operating.md#the-webhook-is-unreachable
