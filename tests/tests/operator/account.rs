@@ -3,7 +3,7 @@
 use crate::{
     assert_has,
     evictions::install_webhook,
-    kit::{Cluster, fleet},
+    kit::{Cluster, INSTALLATION, fleet},
 };
 use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
 use serde_json::{Value, json};
@@ -73,7 +73,7 @@ async fn role_edit_gains_nothing_from_the_operators_account() {
     cluster.sh(&format!(
         "kubectl -n shop create serviceaccount {ACCOUNT}
         kubectl -n shop create serviceaccount other
-        kubectl -n shop create rolebinding operator --clusterrole=fleet --user={OPERATOR}
+        kubectl -n shop create rolebinding operator --clusterrole={INSTALLATION} --user={OPERATOR}
         kubectl -n shop create rolebinding reads --clusterrole=system:aggregate-to-view --user={OPERATOR}
         kubectl -n shop create role fleets --verb=create --resource=fleets.evenkeel.dev
         kubectl -n shop create rolebinding fleets --role=fleets --user=tenant

@@ -70,7 +70,7 @@ pub async fn until_reason(cluster: &Cluster, busy: &[Worker], kind: &str, reason
 }
 
 pub fn grant_permissions(cluster: &Cluster) {
-    grant(cluster, &["budget", "node"]);
+    grant(cluster, &["budget", "node", "node-event"]);
 }
 
 /// Grants the operator these rules of the chart.

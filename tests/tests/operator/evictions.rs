@@ -3,7 +3,7 @@
 use crate::{
     apply, assert_has,
     drains::{grant, node_of, until_reason},
-    is_ready_with,
+    force_deletion, is_ready_with,
     kit::{Cluster, OPERATOR_USER, Worker, fleet},
     patch,
 };
@@ -19,8 +19,10 @@ const CONFIGURATIONS: &str =
 const CONFIGURATION: &str = "validatingwebhookconfiguration/evenkeel-operator-system";
 const NO_BUDGET: &str = "test -z \"$(kubectl -n shop get pdb -l evenkeel.dev/fleet -o name)\"";
 const NO_FLEET: &str = "test -z \"$(kubectl -n shop get fleets,leases -o name)\"";
+const NOTHING: &str = "test -z \"$(kubectl -n shop get pods,leases,secrets -o name)\"";
+const OWNERS: &str = "kubectl -n shop get pods -o jsonpath={..ownerReferences[*].kind}";
 
-/// Installs the chart's webhooks and permissions. Returns the operator's flags.
+/// Installs the chart's webhook and permissions. Returns the operator's flags.
 pub async fn install_webhook(cluster: &Cluster) -> Vec<String> {
     let address = format!("127.0.0.1:{}", free_port());
     let text = std::fs::read_to_string(workspace().join("adapters/helm/files/webhooks.yaml"));
@@ -33,7 +35,7 @@ pub async fn install_webhook(cluster: &Cluster) -> Vec<String> {
         json!({"metadata": {"name": "evenkeel-operator-system"}, "webhooks": webhooks});
     let created = cluster.admin.post(CONFIGURATIONS, &configuration).await;
     created.expect("a configuration");
-    grant(cluster, &["budget", "eviction"]);
+    grant(cluster, &["budget", "eviction", "node", "node-event"]);
     cluster.sh(&format!(
         "kubectl create clusterrole webhook --verb=get,patch --resource=validatingwebhookconfigurations
         kubectl create clusterrolebinding webhook --clusterrole=webhook --user={OPERATOR_USER}"
@@ -42,7 +44,7 @@ pub async fn install_webhook(cluster: &Cluster) -> Vec<String> {
 }
 
 /// Starts a cluster whose garbage collector runs as the administrator, instead of as its usual account.
-async fn start_cluster() -> (Cluster, Vec<String>) {
+pub async fn start_cluster() -> (Cluster, Vec<String>) {
     let plane = ControlPlane::builder().scheduler(true).kwok_nodes(2);
     let mut cluster = Cluster::start(plane, &["shop"]).await;
     let controllers = "--controllers=garbagecollector,disruption,namespace";
@@ -54,7 +56,7 @@ async fn start_cluster() -> (Cluster, Vec<String>) {
     (cluster, flags)
 }
 
-async fn start_fleet(cluster: &Cluster, replicas: usize) -> Vec<Worker> {
+pub async fn start_fleet(cluster: &Cluster, replicas: usize) -> Vec<Worker> {
     let mut tasks = fleet("tasks", replicas as u64);
     tasks["spec"]["template"]["metadata"] = json!({"labels": {"app": "tasks"}});
     cluster.sh(&apply("shop", &tasks));
@@ -64,11 +66,14 @@ async fn start_fleet(cluster: &Cluster, replicas: usize) -> Vec<Worker> {
     };
     let workers = cluster.work_until("it is ready", &[], has_reported).await;
     until_reason(cluster, &workers, "DrainProtection", "Protected").await;
+    cluster
+        .until_ok("kubectl -n shop get lease evenkeel-tasks -o yaml | grep 'kind: ClusterRole'")
+        .await;
     workers
 }
 
 /// Returns the status and the message of the response to an eviction with these `DeleteOptions`.
-async fn evict(cluster: &Cluster, pod: &str, options: Value) -> (u16, String) {
+pub async fn evict(cluster: &Cluster, pod: &str, options: Value) -> (u16, String) {
     let eviction = json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod},
         "deleteOptions": options});
     let path = format!("/api/v1/namespaces/shop/pods/{pod}/eviction");
@@ -83,7 +88,7 @@ fn evicted_pods(cluster: &Cluster) -> usize {
     names.lines().count()
 }
 
-async fn until_stopped(cluster: &Cluster, worker: &Worker) {
+pub async fn until_stopped(cluster: &Cluster, worker: &Worker) {
     let is_stopped = async || cluster.report(worker, "busy").await == "stop";
     cluster.until("the worker is stopped", is_stopped).await;
 }
@@ -106,7 +111,7 @@ async fn eviction_drains_the_worker() {
     change_nothing(&cluster, &workers[0]).await;
     respect_the_users_budget(&cluster, &workers).await;
     drain_a_node_across_a_restart(&mut cluster, &flags).await;
-    evict_a_silent_worker_at_once(&cluster).await;
+    evict_a_silent_worker(&cluster).await;
     report_an_unreachable_webhook(&cluster).await;
 }
 
@@ -157,6 +162,8 @@ async fn respect_the_users_budget(cluster: &Cluster, workers: &[Worker]) {
     // A replacement lets the next worker drain, although the first one still has its task.
     cluster.sh("kubectl uncordon kwok-0 kwok-1");
     wait_for_allowed(1);
+    // Only the budget limits the evictions from a cordoned node.
+    cluster.sh("kubectl cordon kwok-0 kwok-1");
     let is_next_evicted = async || {
         let mut pairs = workers.iter().zip(&responses);
         let (next, _) = pairs
@@ -168,7 +175,7 @@ async fn respect_the_users_budget(cluster: &Cluster, workers: &[Worker]) {
     cluster
         .until("another worker drains", is_next_evicted)
         .await;
-    cluster.sh("kubectl -n shop delete pdb own");
+    cluster.sh("kubectl -n shop delete pdb own && kubectl uncordon kwok-0 kwok-1");
     cluster.sh(&patch(json!({"replicas": 1})));
     cluster
         .work_until("one is left", &[], is_ready_with(1))
@@ -204,7 +211,7 @@ async fn drain_a_node_across_a_restart(cluster: &mut Cluster, flags: &[String]) 
     cluster.sh("kubectl uncordon kwok-0 kwok-1");
 }
 
-async fn evict_a_silent_worker_at_once(cluster: &Cluster) {
+async fn evict_a_silent_worker(cluster: &Cluster) {
     let before = cluster.workers("shop").await;
     cluster.sh(&patch(json!({"replicas": 2})));
     let has_started = async || cluster.workers("shop").await.len() == 2;
@@ -265,7 +272,7 @@ async fn deleting_a_fleet_drains_its_workers() {
             cluster.take_operator().kill().await;
         }
         cluster.sh(&format!(
-            "kubectl -n shop delete fleet tasks --cascade={cascade} --wait=false"
+            "kubectl -n shop delete fleet tasks --cascade={cascade} --timeout=120s"
         ));
         if restarts {
             cluster.start_operator_with(None, &flags);
@@ -275,9 +282,10 @@ async fn deleting_a_fleet_drains_its_workers() {
             .work_until("the idle worker is gone", &workers[..1], is_alone)
             .await;
         until_stopped(&cluster, &workers[0]).await;
-        cluster
-            .until_ok("kubectl -n shop get fleet tasks | grep Deleting")
-            .await;
+        // `kubectl drain` refuses a pod without a controller.
+        let controller = "{..ownerReferences[?(@.controller==true)].kind}";
+        let check = format!("kubectl -n shop get pods -o jsonpath='{controller}' | grep -x Lease");
+        cluster.until_ok(&check).await;
         let is_gone = async || {
             cluster.report(&workers[0], "drained").await;
             cluster.workers("shop").await.is_empty()
@@ -285,48 +293,54 @@ async fn deleting_a_fleet_drains_its_workers() {
         cluster.until("the other one is gone", is_gone).await;
         cluster.until_ok(NO_FLEET).await;
     }
-    orphan_while_the_operator_is_down(&mut cluster, &flags).await;
+    orphan_and_adopt(&cluster).await;
     force_the_deletion(&cluster).await;
-    clean_up_after_an_uninstall(&mut cluster).await;
+    clean_up_without_the_chart(&mut cluster).await;
+    cluster.start_operator_with(None, &flags);
+    uninstall(&mut cluster).await;
 }
 
-/// The operator never sees the finalizer `orphan`, and must not drain the workers.
-async fn orphan_while_the_operator_is_down(cluster: &mut Cluster, flags: &[String]) {
+async fn orphan_and_adopt(cluster: &Cluster) {
     let workers = start_fleet(cluster, 1).await;
-    cluster.take_operator().kill().await;
-    cluster.sh("kubectl -n shop delete fleet tasks --cascade=orphan --wait=false");
-    let finalizers = "kubectl -n shop get fleet tasks -o jsonpath={.metadata.finalizers}";
-    cluster
-        .until_ok(&format!("! {finalizers} | grep orphan"))
-        .await;
-    cluster.start_operator_with(None, flags);
-    cluster.until_ok("! kubectl -n shop get fleet tasks").await;
+    cluster.sh("kubectl -n shop delete fleet tasks --cascade=orphan --timeout=120s");
+    cluster.until_ok(NO_FLEET).await;
+    assert_eq!(cluster.sh(OWNERS), "");
     assert_eq!(start_fleet(cluster, 1).await, workers);
 }
 
 async fn force_the_deletion(cluster: &Cluster) {
-    let owners = "kubectl -n shop get pods -o jsonpath={..ownerReferences} | grep Fleet";
-    cluster.until_ok(owners).await;
-    cluster.sh(
-        r#"kubectl -n shop delete fleet tasks --cascade=foreground --wait=false
-        kubectl -n shop patch fleet tasks --type=merge -p '{"metadata": {"finalizers": null}}'"#,
-    );
+    let is_owned = async || matches!(&*cluster.sh(OWNERS), "Fleet Lease" | "Lease Fleet");
+    cluster.until("the pod has both owners", is_owned).await;
+    cluster.sh(&force_deletion("shop"));
     let is_empty = async || cluster.workers("shop").await.is_empty();
     cluster.until("the busy worker is gone", is_empty).await;
 }
 
-async fn clean_up_after_an_uninstall(cluster: &mut Cluster) {
+/// The budget goes with the installation, and the workers then go with their Fleet.
+async fn uninstall(cluster: &mut Cluster) {
+    let workers = start_fleet(cluster, 1).await;
+    assert_eq!(evict(cluster, &workers[0].name, json!({})).await.0, 429);
+    cluster.until_ok(&format!("! {NO_BUDGET}")).await;
+    cluster.take_operator().kill().await;
+    cluster.uninstall().await;
+    cluster.until_ok(NO_BUDGET).await;
+    assert!(cluster.workers("shop").await.contains(&workers[0]));
+    cluster.sh("kubectl -n shop delete fleet tasks --timeout=60s");
+    cluster.until_ok(NOTHING).await;
+}
+
+async fn clean_up_without_the_chart(cluster: &mut Cluster) {
     let workers = start_fleet(cluster, 1).await;
     assert_eq!(evict(cluster, &workers[0].name, json!({})).await.0, 429);
     cluster.until_ok(&format!("! {NO_BUDGET}")).await;
     cluster.take_operator().kill().await;
     cluster.sh(&format!(
-        "kubectl delete {CONFIGURATION}
-        kubectl -n shop create pdb own --selector=app=other --min-available=1
+        "kubectl -n shop create pdb own --selector=app=other --min-available=1
         kubectl -n shop label pdb own evenkeel.dev/fleet=tasks
         evenkeel operator --clean-up --all-namespaces
         kubectl -n shop delete pdb own
         {NO_BUDGET}
         kubectl -n shop delete fleet tasks --timeout=60s"
     ));
+    cluster.until_ok(NOTHING).await;
 }

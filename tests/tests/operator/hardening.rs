@@ -292,6 +292,9 @@ async fn detach_an_unlabeled_pod(cluster: &Cluster, busy: &Worker) {
 /// The Fleet gets a new UID and loses its status, and the operator loses its key.
 async fn survive_a_restore(cluster: &mut Cluster, busy: &Worker) {
     cluster.sh("kubectl -n shop delete fleet tasks --cascade=orphan");
+    cluster
+        .until_ok("! kubectl -n shop get lease evenkeel-tasks")
+        .await;
     cluster.take_operator().kill().await;
     cluster.sh("kubectl -n system delete secret evenkeel-operator");
     cluster.sh(&apply("shop", &on_node("tasks", 0)));

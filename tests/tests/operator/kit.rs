@@ -19,11 +19,18 @@ use tokio::{
 };
 
 pub const OPERATOR_USER: &str = "fleet-controller";
+/// The ClusterRole whose existence shows that the operator is installed.
+pub const INSTALLATION: &str = "evenkeel-operator";
+pub const ROLES: &str = "/apis/rbac.authorization.k8s.io/v1/clusterroles";
 pub const TIMEOUT: Duration = Duration::from_secs(180);
 
 pub struct Cluster {
     pub plane: ControlPlane,
     pub admin: Admin,
+    /// The operator's namespace.
+    namespace: String,
+    /// The host in the operator's URL.
+    host: &'static str,
     port: u16,
     metrics_port: u16,
     operator: Option<Child>,
@@ -36,7 +43,8 @@ pub struct Cluster {
 pub struct Worker {
     pub name: String,
     pub image: String,
-    /// The URL path of its reports.
+    /// The port and the URL path of its reports.
+    pub port: u16,
     pub path: String,
     pub token: String,
 }
@@ -68,6 +76,24 @@ pub fn condition<'a>(fleet: &'a Value, kind: &str) -> Option<&'a Value> {
     })
 }
 
+pub fn chart_rules(name: &str) -> Vec<Value> {
+    let path = workspace().join(format!("adapters/helm/files/{name}-rules.yaml"));
+    let rules = std::fs::read_to_string(path).expect("the chart's rules");
+    evenkeel::file::from_yaml(&rules, name).expect("YAML")
+}
+
+/// Returns an object as a backup tool restores it: without its identity, owners, status and node.
+pub fn restored(object: &Value) -> Value {
+    let (mut copy, metadata) = (object.clone(), &object["metadata"]);
+    copy["metadata"] = json!({"name": metadata["name"], "labels": metadata["labels"],
+        "annotations": metadata["annotations"]});
+    copy.as_object_mut().expect("an object").remove("status");
+    if let Some(spec) = copy.get_mut("spec").and_then(Value::as_object_mut) {
+        spec.remove("nodeName");
+    }
+    copy
+}
+
 /// Sends an HTTP request to a local port, and returns the status and the body of the response.
 async fn exchange(port: u16, request: &str) -> Option<(u16, String)> {
     let mut stream = TcpStream::connect(("127.0.0.1", port)).await.ok()?;
@@ -78,6 +104,11 @@ async fn exchange(port: u16, request: &str) -> Option<(u16, String)> {
     Some((head.split(' ').nth(1)?.parse().ok()?, body.to_owned()))
 }
 
+async fn post_to(port: u16, path: &str, token: &str, headers: &str) -> (u16, String) {
+    let request = format!("POST {path} HTTP/1.0\r\nAuthorization: Bearer {token}\r\n{headers}\r\n");
+    exchange(port, &request).await.unwrap_or_default()
+}
+
 impl Cluster {
     /// Starts a control plane on which the operator may run cluster-wide from the namespace `system`.
     pub async fn start(plane: Builder, namespaces: &[&str]) -> Self {
@@ -85,35 +116,65 @@ impl Cluster {
         let cluster = Self {
             admin: plane.admin(),
             plane,
+            namespace: "system".to_owned(),
+            host: "127.0.0.1",
             port: free_port(),
             metrics_port: free_port(),
             operator: None,
             tokens: Mutex::default(),
         };
-        for namespace in ["system"].iter().chain(namespaces) {
+        for namespace in namespaces {
             cluster.admin.create_namespace(namespace).await;
         }
-        for (scope, name) in [
-            ("clusterroles", "fleet"),
-            ("namespaces/system/roles", "secret"),
-        ] {
-            let path = workspace().join(format!("adapters/helm/files/{name}-rules.yaml"));
-            let rules = std::fs::read_to_string(path).expect("the chart's rules");
-            let rules: Value = evenkeel::file::from_yaml(&rules, name).expect("YAML");
-            let role = json!({"metadata": {"name": name}, "rules": rules});
-            let path = format!("/apis/rbac.authorization.k8s.io/v1/{scope}");
-            cluster.admin.post(&path, &role).await.expect("a role");
-        }
+        cluster.install().await;
         cluster.sh(&format!(
             "evenkeel crd | kubectl apply -f -
             kubectl apply -f adapters/helm/files/admission-policy.yaml
-            kubectl create clusterrolebinding fleet --clusterrole=fleet --user={OPERATOR_USER}
-            kubectl -n system create rolebinding secret --role=secret --user={OPERATOR_USER}"
+            kubectl create clusterrolebinding fleet --clusterrole={INSTALLATION} --user={OPERATOR_USER}"
         ));
-        let user = format!("kubectl --as={OPERATOR_USER} -n system");
-        let check = format!("{user} get fleets && {user} auth can-i get secret/evenkeel-operator");
-        cluster.until_ok(&check).await;
+        cluster.prepare_namespace().await;
         cluster
+    }
+
+    /// Creates the ClusterRole of the installation, and returns its UID.
+    pub async fn install(&self) -> String {
+        let role = json!({"metadata": {"name": INSTALLATION}, "rules": chart_rules("fleet")});
+        text(&self.admin.post(ROLES, &role).await.expect("a role")["metadata"]["uid"])
+    }
+
+    pub async fn uninstall(&self) {
+        let path = format!("{ROLES}/{INSTALLATION}");
+        self.admin.delete(&path, &json!({})).await.expect("a role");
+    }
+
+    /// Creates the operator's namespace, and waits until the operator has its permissions.
+    async fn prepare_namespace(&self) {
+        let namespace = &self.namespace;
+        self.admin.create_namespace(namespace).await;
+        let role = json!({"metadata": {"name": "secret"}, "rules": chart_rules("secret")});
+        let path = format!("/apis/rbac.authorization.k8s.io/v1/namespaces/{namespace}/roles");
+        self.admin.post(&path, &role).await.expect("a role");
+        self.sh(&format!(
+            "kubectl -n {namespace} create rolebinding secret --role=secret --user={OPERATOR_USER}"
+        ));
+        self.until_permitted().await;
+    }
+
+    pub async fn until_permitted(&self) {
+        let user = format!("kubectl --as={OPERATOR_USER} -n {}", self.namespace);
+        let check = format!("{user} get fleets && {user} auth can-i get secret/evenkeel-operator");
+        self.until_ok(&check).await;
+    }
+
+    /// Makes the next operator run in a new namespace.
+    pub async fn move_operator(&mut self, namespace: &str) {
+        namespace.clone_into(&mut self.namespace);
+        self.prepare_namespace().await;
+    }
+
+    /// Gives the next operator a URL that the existing workers do not have.
+    pub fn change_url(&mut self) {
+        (self.host, self.port) = ("localhost", free_port());
     }
 
     /// Runs a shell script in which `kubectl` and `evenkeel` act as the administrator.
@@ -159,11 +220,12 @@ impl Cluster {
         let address = format!("127.0.0.1:{}", self.port);
         let command = program
             .map_or_else(Command::new, Command::with_program)
-            .args(["operator", "--namespace=system", "--all-namespaces"])
+            .args(["operator", "--all-namespaces"])
+            .arg(format!("--namespace={}", self.namespace))
             .args(flags)
             .arg(format!("--listen={address}"))
             .arg(format!("--metrics-listen=127.0.0.1:{}", self.metrics_port))
-            .arg(format!("--advertise=http://{address}"))
+            .arg(format!("--advertise=http://{}:{}", self.host, self.port))
             .env("KUBECONFIG", self.plane.kubeconfig_for(OPERATOR_USER));
         self.operator = Some(command.start());
     }
@@ -176,10 +238,13 @@ impl Cluster {
         self.operator.take().expect("the operator runs")
     }
 
-    /// Returns the Fleet `tasks`.
+    /// Returns the Fleet `tasks`, or null if it does not exist.
     pub async fn tasks(&self, namespace: &str) -> Value {
         let path = format!("{}/tasks", fleets(namespace));
-        self.admin.get(&path).await.expect("a Fleet")
+        match self.admin.get(&path).await {
+            Err(refused) if refused.code == 404 => Value::Null,
+            result => result.expect("a Fleet"),
+        }
     }
 
     /// Returns the Fleets' pods in a namespace that run and are not being deleted.
@@ -224,16 +289,20 @@ impl Cluster {
             }
         };
         (self.tokens.lock().expect("a lock")).insert(uid, token.clone());
-        let origin = format!("http://127.0.0.1:{}", self.port);
-        let name = text(&pod["metadata"]["name"]);
-        // A kubelet would expand this reference.
-        let url = text(&variable("EVENKEEL_URL")["value"]).replace("$(EVENKEEL_POD_NAME)", &name);
-        let prefix = url.strip_prefix(&origin).expect("the advertised URL");
+        // A kubelet would expand these references.
+        let mut url = text(&variable("EVENKEEL_URL")["value"]);
+        for field in ["name", "namespace", "uid"] {
+            let reference = format!("$(EVENKEEL_POD_{})", field.to_uppercase());
+            url = url.replace(&reference, &text(&pod["metadata"][field]));
+        }
+        let url = url.rsplit_once(':').map(|(_, rest)| rest);
+        let (port, prefix) = (url.and_then(|it| it.split_once('/'))).expect("an advertised URL");
         let id = text(&variable("EVENKEEL_EXECUTOR_ID")["value"]);
         Some(Worker {
-            name,
+            name: text(&pod["metadata"]["name"]),
+            port: port.parse().expect("a port"),
             image: text(&container["image"]),
-            path: format!("{prefix}/v1/executors/{id}/work"),
+            path: format!("/{prefix}/v1/executors/{id}/work"),
             token,
         })
     }
@@ -245,9 +314,7 @@ impl Cluster {
 
     /// Like [`post`](Self::post), with more header lines.
     pub async fn post_with(&self, path: &str, token: &str, headers: &str) -> (u16, String) {
-        let request =
-            format!("POST {path} HTTP/1.0\r\nAuthorization: Bearer {token}\r\n{headers}\r\n");
-        exchange(self.port, &request).await.unwrap_or_default()
+        post_to(self.port, path, token, headers).await
     }
 
     pub async fn is_ready(&self) -> bool {
@@ -263,7 +330,7 @@ impl Cluster {
     /// Sends a worker's report, and returns the reply.
     pub async fn report(&self, worker: &Worker, state: &str) -> String {
         let path = format!("{}?state={state}", worker.path);
-        self.post(&path, &worker.token).await.1
+        post_to(worker.port, &path, &worker.token, "").await.1
     }
 
     /// Acts as the workers in `shop` until `is_done` holds for them and their Fleet. The workers in

@@ -5,6 +5,7 @@
 //! benchmark instead; `FLEETS` sets its size.
 
 mod account;
+mod administration;
 mod benchmark;
 mod differential;
 mod drains;
@@ -22,7 +23,7 @@ mod workloads;
 
 use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
 use futures::future::join_all;
-use kit::{Cluster, TIMEOUT, Worker, condition, fleet, fleets, text};
+use kit::{Cluster, TIMEOUT, Worker, condition, fleet, items, text};
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -54,7 +55,7 @@ async fn fleet_from_apply_to_delete() {
     serve_a_burst_of_reports(&cluster).await;
     scale_workers_that_never_report(&cluster).await;
     let busy = scale_in_around_busy_workers(&cluster).await;
-    renew_only_the_leader_lease(&cluster).await;
+    write_only_lease_renewals(&cluster).await;
     survive_invalid_edit_and_kill(&mut cluster, &busy).await;
     roll_out_around_busy_worker(&cluster, &busy[..1]).await;
     drain_a_node(&cluster).await;
@@ -80,13 +81,9 @@ fn patch(spec: Value) -> String {
 
 /// Returns a script that deletes the Fleet `tasks` without waiting for its workers.
 fn force_deletion(namespace: &str) -> String {
-    let (kubectl, patch) = (
-        format!("kubectl -n {namespace}"),
-        json!({"metadata": {"finalizers": null}}),
-    );
     format!(
-        "{kubectl} delete fleet tasks --wait=false
-        {kubectl} patch fleet tasks --type=merge -p '{patch}' || ! {kubectl} get fleet tasks"
+        "kubectl -n {namespace} delete fleet tasks
+        kubectl -n {namespace} delete lease evenkeel-tasks --ignore-not-found"
     )
 }
 
@@ -288,29 +285,30 @@ async fn scale_workers_that_never_report(cluster: &Cluster) {
     cluster.until("one worker is left", has_one).await;
 }
 
-async fn renew_only_the_leader_lease(cluster: &Cluster) {
-    let revision = async |path: String| {
-        let object = cluster.admin.get(&path).await.expect("the object");
-        text(&object["metadata"]["resourceVersion"])
+async fn write_only_lease_renewals(cluster: &Cluster) {
+    let get = async |path: String| cluster.admin.get(&path).await.expect("the object");
+    let (mut unchanged, mut renewals) = (Value::Null, BTreeSet::new());
+    let mut own_renewals = BTreeSet::new();
+    let is_quiet = async || {
+        let lease = get(format!("{LEASES}/other/leases/evenkeel-tasks")).await;
+        let leader = get(format!("{LEASES}/system/leases/evenkeel-operator.leader")).await;
+        let fleet = cluster.tasks("other").await;
+        assert_eq!(lease["spec"]["leaseDurationSeconds"], 60);
+        let current = json!([
+            fleet["metadata"]["resourceVersion"],
+            lease["metadata"]["ownerReferences"],
+            lease["metadata"]["annotations"]["evenkeel.dev/fleet-resource"]
+        ]);
+        if current != unchanged {
+            unchanged = current;
+            renewals.clear();
+        }
+        renewals.insert(text(&leader["spec"]["renewTime"]));
+        own_renewals.insert(text(&lease["spec"]["renewTime"]));
+        renewals.len() > 3 && own_renewals.len() > 1
     };
-    let (mut unchanged, mut renewals) = (Vec::new(), BTreeSet::new());
-    cluster
-        .until(
-            "a converged Fleet is not written for several renewals",
-            async || {
-                let lease = revision(format!("{LEASES}/other/leases/evenkeel-tasks")).await;
-                let current = vec![lease, revision(format!("{}/tasks", fleets("other"))).await];
-                if current != unchanged {
-                    unchanged = current;
-                    renewals.clear();
-                }
-                renewals.insert(
-                    revision(format!("{LEASES}/system/leases/evenkeel-operator.leader")).await,
-                );
-                renewals.len() > 3
-            },
-        )
-        .await;
+    cluster.until("only the Leases are renewed", is_quiet).await;
+    assert_eq!(items(&unchanged[1]).len(), 2, "{unchanged}");
 }
 
 async fn explain_pods_that_the_server_rejects(cluster: &Cluster) {
@@ -345,13 +343,17 @@ async fn drain_a_node(cluster: &Cluster) {
 }
 
 async fn delete_and_recreate(cluster: &mut Cluster) {
-    // After a forced deletion, a new Fleet may meet the pods and the Lease of its namesake.
-    let old = cluster.workers("shop").await;
+    // After a forced deletion, a new Fleet may meet the pods of its namesake. It adopts those that
+    // the garbage collector has not deleted yet.
     cluster.sh(&force_deletion("shop"));
     cluster.sh(&apply("shop", &fleet("tasks", 1)));
+    let owners = "kubectl -n shop get pods -o jsonpath={..ownerReferences[*].uid}";
     cluster
         .work_until("only the new Fleet has a worker", &[], |workers, fleet| {
-            is_ready_with(1)(workers, fleet) && !old.contains(&workers[0])
+            is_ready_with(1)(workers, fleet)
+                && cluster
+                    .sh(owners)
+                    .contains(&text(&fleet["metadata"]["uid"]))
         })
         .await;
 

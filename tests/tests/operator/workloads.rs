@@ -2,9 +2,9 @@
 
 use crate::{
     apply, assert_has,
-    kit::{Cluster, OPERATOR_USER, Worker, condition, fleet, items},
+    kit::{Cluster, OPERATOR_USER, ROLES, Worker, chart_rules, condition, fleet, items},
 };
-use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl, workspace};
+use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
 use serde_json::{Value, json};
 
 const DEPLOYMENT: &str = "/apis/apps/v1/namespaces/shop/deployments/web";
@@ -61,12 +61,8 @@ async fn replicas(cluster: &Cluster) -> Value {
 }
 
 async fn permit_deployments(cluster: &Cluster) {
-    let path = workspace().join("adapters/helm/files/deployment-rules.yaml");
-    let rules = std::fs::read_to_string(path).expect("the chart's rules");
-    let rules: Value = evenkeel::file::from_yaml(&rules, "rules").expect("YAML");
-    let role = json!({"metadata": {"name": "deployments"}, "rules": rules});
-    let path = "/apis/rbac.authorization.k8s.io/v1/clusterroles";
-    cluster.admin.post(path, &role).await.expect("a role");
+    let role = json!({"metadata": {"name": "deployments"}, "rules": chart_rules("deployment")});
+    cluster.admin.post(ROLES, &role).await.expect("a role");
     cluster.sh(&format!(
         "kubectl create clusterrolebinding deployments --clusterrole=deployments --user={OPERATOR_USER}"
     ));
@@ -254,10 +250,13 @@ async fn survive_other_clients(cluster: &mut Cluster) {
     let failure = cluster.refused("evenkeel wait tasks -n shop");
     assert_has(&failure, "has failed: Deployment web does not exist");
 
-    // A deleted Fleet replaces no pod, and goes with its last one.
-    cluster.sh("kubectl -n shop delete fleets --all --wait=false
-        kubectl -n shop delete pods -l evenkeel.dev/fleet --wait=false
-        kubectl -n shop delete fleets --all --timeout=120s");
-    tokio::time::sleep(std::time::Duration::from_secs(2)).await;
+    // A deleted Fleet replaces no pod, and its Lease goes with its last one.
+    cluster.sh("kubectl -n shop delete fleets --all --timeout=120s");
+    let is_stopped = async || cluster.report(&workers[0], "busy").await == "stop";
+    cluster.until("the workers drain", is_stopped).await;
+    cluster.sh("kubectl -n shop delete pods -l evenkeel.dev/fleet --wait=false");
+    cluster
+        .until_ok("! kubectl -n shop get lease evenkeel-tasks")
+        .await;
     assert_eq!(cluster.workers("shop").await, []);
 }

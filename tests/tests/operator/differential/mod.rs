@@ -2,7 +2,8 @@
 //! worse. A second Fleet has busy workers, whose tasks must not be interrupted.
 //!
 //! Pods start in waves, between which both controllers come to rest, so that the comparison does not
-//! depend on their speed. `DIFFERENTIAL_SEEDS=100..200` selects other seeds than the fixed ones.
+//! depend on their speed. `DIFFERENTIAL_SEEDS=100..200` selects other seeds than the fixed ones. The
+//! seeds of a batch share an operator, which has an outage, moves, and is uninstalled at random steps.
 //!
 //! The test accepts these differences:
 //!
@@ -16,6 +17,9 @@
 //! - With `surviveDrains`, the Fleet moves its workers within `maxUnavailable`, where a drain
 //!   replaces all of the Deployment's at once. If a replacement still has no node after 30 s,
 //!   `maxUnavailable` more workers may leave.
+//! - A Fleet that is deleted and applied again may adopt its pods and roll them out, where a
+//!   Deployment replaces all of them at once.
+//! - A Fleet that is deleted while no operator is installed interrupts its tasks.
 
 mod nodes;
 mod probed;
@@ -24,14 +28,16 @@ mod trial;
 
 use crate::{
     drains::grant_permissions,
-    kit::{Cluster, items},
+    kit::{Cluster, items, text},
     restrictions::Policy,
 };
 use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
 use futures::future::join_all;
-use serde_json::Value;
+use sequence::{Incident, Sequence, Step, incidents};
+use serde_json::{Value, json};
 use std::{
     env,
+    ops::Range,
     time::{Duration, Instant},
 };
 use tokio::time::sleep;
@@ -39,10 +45,11 @@ use trial::Trial;
 
 /// The number of random steps in a sequence.
 const LENGTH: usize = 8;
-/// The steps during which the operator is down, after it was killed.
-const OPERATOR_OUTAGES: [usize; 2] = [3, 7];
-/// The number of sequences that run side by side.
-const BATCH: usize = 20;
+/// The number of consecutive seeds whose sequences run side by side.
+const BATCH: u64 = 20;
+const FIXED_SEEDS: Range<u64> = 0..6;
+const LEASES: &str =
+    "/apis/coordination.k8s.io/v1/leases?labelSelector=evenkeel.dev/fleet-resource";
 /// The controllers are at rest once no pod has changed for this long.
 const QUIET: Duration = Duration::from_millis(400);
 /// A difference counts once it has lasted this long. That includes the 30 s for which the operator
@@ -54,21 +61,29 @@ async fn fleet_is_never_worse_than_a_deployment() {
     if should_skip_without_kubectl("fleet_is_never_worse_than_a_deployment") {
         return;
     }
-    let seeds = env::var("DIFFERENTIAL_SEEDS").unwrap_or_else(|_| "0..6".to_owned());
-    let (first, end) = seeds.split_once("..").expect("a range such as 100..200");
-    let seeds: Vec<u64> = (first.parse().expect("a seed")..end.parse().expect("a seed")).collect();
-    let mut failures = Vec::new();
-    for batch in seeds.chunks(BATCH) {
+    let seeds = env::var("DIFFERENTIAL_SEEDS").map_or(FIXED_SEEDS, |seeds| {
+        let (first, end) = seeds.split_once("..").expect("a range such as 100..200");
+        first.parse().expect("a seed")..end.parse().expect("a seed")
+    });
+    let (seeds, mut failures) = (Vec::from_iter(seeds), Vec::new());
+    for batch in seeds.chunk_by(|a, b| a / BATCH == b / BATCH) {
         failures.extend(run(batch).await);
     }
     assert!(failures.is_empty(), "these seeds failed: {failures:?}");
+}
+
+#[test]
+fn fixed_seeds_reapply_and_restore() {
+    let steps = Vec::from_iter(FIXED_SEEDS.flat_map(|seed| Sequence::new(seed, LENGTH).steps));
+    assert!(steps.iter().any(|it| matches!(it.0, Step::Reapply(_))));
+    assert!(steps.iter().any(|it| matches!(it.0, Step::Restore)));
 }
 
 /// Runs the sequences of these seeds in lockstep, and returns those that fail.
 async fn run(seeds: &[u64]) -> Vec<u64> {
     let mut cluster = Cluster::start(ControlPlane::builder(), &[]).await;
     let flags = [
-        "--controllers=deployment,replicaset",
+        "--controllers=deployment,replicaset,garbagecollector",
         "--kube-api-qps=1000",
         "--kube-api-burst=1000",
     ];
@@ -94,21 +109,11 @@ async fn run(seeds: &[u64]) -> Vec<u64> {
     batch
         .settle(|trial, _| (!has_pods(trial)).then(|| "no pods".to_owned()))
         .await;
+    let incidents = incidents(seeds[0] / BATCH, LENGTH);
     for step in 0..LENGTH + 3 {
-        let is_outage = OPERATOR_OUTAGES.contains(&step);
-        if is_outage {
-            batch.cluster.take_operator().kill().await;
-        }
-        join_all(
-            batch
-                .trials
-                .iter_mut()
-                .map(|trial| trial.apply(&batch.cluster, step)),
-        )
-        .await;
-        if is_outage {
-            batch.cluster.start_operator();
-        }
+        batch
+            .apply(step, incidents.get(step).copied().flatten())
+            .await;
         batch.settle(check_all).await;
         while batch.wave().await {
             batch.settle(|trial, _| trial.compare_pods()).await;
@@ -158,6 +163,54 @@ struct Batch {
 impl Batch {
     async fn list(&self, path: &str) -> Value {
         self.cluster.admin.get(path).await.expect("a list")
+    }
+
+    async fn apply(&mut self, step: usize, incident: Option<Incident>) {
+        if incident.is_some() {
+            self.cluster.take_operator().kill().await;
+        }
+        if incident == Some(Incident::Uninstall) {
+            self.cluster.uninstall().await;
+        }
+        let trials = self.trials.iter_mut();
+        join_all(trials.map(|trial| trial.apply(&self.cluster, step, incident))).await;
+        match incident {
+            None => {}
+            Some(Incident::Outage) => self.cluster.start_operator(),
+            Some(Incident::Move) => self.move_operator().await,
+            Some(Incident::Uninstall) => self.reinstall().await,
+        }
+    }
+
+    /// Shortens the Fleets' Leases, so that the next operator need not wait a minute for them.
+    async fn move_operator(&mut self) {
+        let patch = json!({"spec": {"leaseDurationSeconds": 1}});
+        for lease in items(&self.list("/apis/coordination.k8s.io/v1/leases").await["items"]) {
+            let [namespace, name] = ["namespace", "name"].map(|it| text(&lease["metadata"][it]));
+            let path = format!("{}/{namespace}/leases/{name}", crate::LEASES);
+            let _ = self.cluster.admin.merge(&path, &patch).await;
+        }
+        self.cluster.move_operator("moved").await;
+        self.cluster.start_operator();
+    }
+
+    async fn reinstall(&mut self) {
+        let uid = self.cluster.install().await;
+        self.cluster.until_permitted().await;
+        self.cluster.start_operator();
+        let is_owned = |lease: &Value| {
+            lease["metadata"]["ownerReferences"]
+                .to_string()
+                .contains(&uid)
+        };
+        let are_owned = async || {
+            items(&self.list(LEASES).await["items"])
+                .iter()
+                .all(is_owned)
+        };
+        self.cluster
+            .until("the installation owns the Leases", are_owned)
+            .await;
     }
 
     async fn wave(&mut self) -> bool {

@@ -5,7 +5,7 @@ use super::{
     probed::{Server, new_address},
     sequence::{Extras, Quality, Step},
 };
-use crate::kit::{Cluster, Worker, items, text};
+use crate::kit::{Cluster, Worker, items, restored, text};
 use fastrand::Rng;
 use serde_json::{Value, json};
 use std::{cmp::Reverse, collections::BTreeMap, net::Ipv4Addr};
@@ -263,6 +263,67 @@ impl Nodes {
         is_blocking
     }
 
+    /// Lets the idle workers take tasks, as they do while no operator answers.
+    pub fn take_tasks_without_permission(&mut self) {
+        let Some(rng) = &mut self.tasks else {
+            return;
+        };
+        for pod in self.pods.values_mut() {
+            if pod.task == 0 && pod.is_working() && !pod.is_stopping && rng.bool() {
+                pod.task = rng.usize(1..=3);
+                if let Some(server) = &pod.server {
+                    server.state().is_busy = true;
+                }
+            }
+        }
+    }
+
+    /// Waits until the garbage collector has deleted the pods, which ends their tasks.
+    pub async fn until_collected(&mut self, cluster: &Cluster) {
+        self.pods.values_mut().for_each(|pod| pod.task = 0);
+        let path = format!("/api/v1/namespaces/{}/pods", self.namespace);
+        let is_collected = async || list(cluster, &path).await.is_empty();
+        cluster.until("the pods are collected", is_collected).await;
+    }
+
+    /// Deletes the objects of the workload in `collection`, and restores them in Velero's order.
+    pub async fn restore(&mut self, cluster: &Cluster, collection: String) {
+        let path =
+            |group: &str, kind: &str| format!("{group}/namespaces/{}/{kind}", self.namespace);
+        let collections = [
+            path("/api/v1", "secrets"),
+            path("/api/v1", "pods"),
+            path("/apis/apps/v1", "replicasets"),
+            collection,
+            path("/apis/coordination.k8s.io/v1", "leases"),
+        ];
+        let mut backup = Vec::new();
+        for collection in &collections {
+            backup.push(list(cluster, collection).await);
+        }
+        let is_empty = async || {
+            let mut is_empty = true;
+            for index in [3, 4, 2, 1, 0] {
+                let options = json!({"gracePeriodSeconds": 0});
+                let deleted = cluster.admin.delete(&collections[index], &options).await;
+                is_empty &= deleted.is_ok_and(|it| items(&it["items"]).is_empty());
+            }
+            is_empty
+        };
+        cluster.until("the objects are lost", is_empty).await;
+        for (collection, objects) in collections.iter().zip(backup) {
+            for object in objects {
+                // A controller may have been faster.
+                let result = cluster.admin.post(collection, &restored(&object)).await;
+                assert!(
+                    result.as_ref().err().is_none_or(|it| it.code == 409),
+                    "{result:?}"
+                );
+            }
+        }
+        self.pods.clear();
+    }
+
     /// Applies a step's effect on the pods. It hits the Ready pods with the oldest templates.
     pub async fn apply(&mut self, cluster: &Cluster, step: Step) {
         for (name, _) in self.pods.iter().filter(|(_, pod)| pod.is_lost) {
@@ -305,7 +366,7 @@ impl Nodes {
             }
             Step::DrainNode => self.drain_node(cluster).await,
             Step::FillNodes(room) => self.capacity = scheduled + room,
-            Step::Heal => {
+            Step::Heal | Step::Reapply(_) => {
                 self.capacity = usize::MAX;
                 for (name, pod) in &mut self.pods {
                     (pod.is_deleting, pod.is_lost) = (pod.is_deleting || pod.is_lost, false);
@@ -364,6 +425,14 @@ impl Nodes {
             .delete(&path, &json!({"gracePeriodSeconds": grace}))
             .await;
     }
+}
+
+/// Returns the objects of a collection that are not being deleted.
+async fn list(cluster: &Cluster, collection: &str) -> Vec<Value> {
+    let list = cluster.admin.get(collection).await.expect("a list");
+    let mut objects = items(&list["items"]).to_vec();
+    objects.retain(|it| it["metadata"]["deletionTimestamp"].is_null());
+    objects
 }
 
 /// Runs the server of a probed worker. Returns whether the operator's next request is due to change

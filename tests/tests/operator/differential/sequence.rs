@@ -42,7 +42,32 @@ pub enum Step {
     FillNodes(usize),
     /// The node with all running pods is drained. A Fleet with `surviveDrains` moves its pods itself.
     DrainNode,
+    /// After [`Step::Heal`], the workload is deleted, and applied again this many milliseconds later.
+    Reapply(u64),
+    /// All objects of the workload are lost, and restored from a backup.
+    Restore,
     Heal,
+}
+
+/// What happens to the operator during a step. It is down until the step has been applied.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Incident {
+    Outage,
+    /// The next operator runs in another namespace, with another token key and the same URL.
+    Move,
+    /// The installation is deleted, and created again.
+    Uninstall,
+}
+
+/// Draws the incident of each step in a batch. The first step, which starts the pods, has none.
+pub fn incidents(batch: u64, length: usize) -> Vec<Option<Incident>> {
+    let mut incidents = [Incident::Outage, Incident::Move, Incident::Uninstall]
+        .map(Some)
+        .to_vec();
+    incidents.resize(length, None);
+    Rng::with_seed(batch).shuffle(&mut incidents);
+    incidents.insert(0, None);
+    incidents
 }
 
 /// Lower seeds have no probes, for which each wave must wait until the operator's next poll.
@@ -140,7 +165,7 @@ impl Sequence {
 }
 
 fn random_step(rng: &mut Rng) -> Step {
-    match rng.u8(..16) {
+    match rng.u8(..18) {
         0..4 => Step::Scale(rng.u64(..=6)),
         4..6 => Step::Release(Quality::Good),
         6..8 => Step::Release(Quality::ALL[rng.usize(1..4)]),
@@ -154,6 +179,8 @@ fn random_step(rng: &mut Rng) -> Step {
         12 => Step::DrainNode,
         13 => Step::LoseNode(rng.usize(1..=2)),
         14 => Step::FillNodes(rng.usize(..2)),
+        15 => Step::Reapply([0, 1000][rng.usize(..2)]),
+        16 => Step::Restore,
         _ => Step::Heal,
     }
 }

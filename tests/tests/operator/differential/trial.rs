@@ -3,7 +3,7 @@
 use super::{
     nodes::{Nodes, Pod, image},
     probed::PORT,
-    sequence::{Quality, Sequence, Step},
+    sequence::{Incident, Quality, Sequence, Step},
 };
 use crate::{
     kit::{Cluster, condition, fleets, items},
@@ -131,10 +131,15 @@ impl Trial {
         ]
     }
 
-    pub async fn apply(&mut self, cluster: &Cluster, index: usize) {
+    pub async fn apply(&mut self, cluster: &Cluster, index: usize, incident: Option<Incident>) {
         let (step, waves) = self.sequence.steps[index];
         self.waves = waves;
-        self.log.push(format!("{step:?}, waves: {waves:?}"));
+        self.log.push(format!(
+            "{step:?}, waves: {waves:?}, operator: {incident:?}"
+        ));
+        if incident.is_some() {
+            self.sides[2].take_tasks_without_permission();
+        }
         match step {
             Step::Scale(replicas) => {
                 self.may_lag |= replicas > self.replicas && self.is_rolling(&self.sides[1]);
@@ -145,6 +150,7 @@ impl Trial {
                 self.may_lag = true;
                 self.moving_since.get_or_insert_with(Instant::now);
             }
+            Step::Reapply(_) => self.may_lag |= self.is_rolling(&self.sides[1]),
             Step::Release(quality) => self.releases.push((index, quality)),
             Step::Rollback if self.releases.len() > 1 => drop(self.releases.pop()),
             _ => {}
@@ -157,8 +163,31 @@ impl Trial {
                 .await
                 .expect("the edit is valid");
         }
-        for side in &mut self.sides {
+        let objects = self.objects();
+        for (side, (collection, object)) in self.sides.iter_mut().zip(objects) {
             side.apply(cluster, step).await;
+            match step {
+                Step::Reapply(pause) => {
+                    let path = format!("{collection}/w");
+                    cluster
+                        .admin
+                        .delete(&path, &json!({}))
+                        .await
+                        .expect("a workload");
+                    if object["kind"] != "Fleet" || incident == Some(Incident::Uninstall) {
+                        side.until_collected(cluster).await;
+                    } else {
+                        tokio::time::sleep(Duration::from_millis(pause)).await;
+                    }
+                    cluster
+                        .admin
+                        .post(&collection, &object)
+                        .await
+                        .expect("the name is free");
+                }
+                Step::Restore => side.restore(cluster, collection).await,
+                _ => {}
+            }
         }
     }
 
