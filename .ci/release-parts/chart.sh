@@ -4,4 +4,4 @@ source .ci/lib/common.sh
 source .ci/lib/chart.sh
 
 prepare_chart_tests
-chart_tests -k 'not keda and not drains and not examples'
+chart_tests -k 'not keda and not drains and not examples and not released'

@@ -67,8 +67,14 @@ def with_host_programs(pod, *paths):
 def pods(name, namespace="default"):
     """Returns the names of a Fleet's pods that are not being deleted."""
     all_pods = [pod["metadata"] for pod in get(f"pods -n {namespace}")["items"]]
-    owned = [pod for pod in all_pods if any(owner["name"] == name for owner in pod.get("ownerReferences", []))]
+    names = {name, f"evenkeel-{name}"}  # a deleted Fleet's pods belong to its Lease alone
+    owned = [pod for pod in all_pods if any(owner["name"] in names for owner in pod.get("ownerReferences", []))]
     return sorted(pod["name"] for pod in owned if "deletionTimestamp" not in pod)
+
+
+def owners(what):
+    """Returns the kinds of an object's owners."""
+    return sorted(owner["kind"] for owner in get(what)["metadata"].get("ownerReferences", []))
 
 
 def wait_for(condition, name, namespace="default"):
@@ -91,10 +97,7 @@ def install_operator(options=""):
 
 def force_delete_fleets():
     """Deletes all Fleets and their workers, whose tasks may never end."""
-    sh("kubectl delete fleets --all -A --wait=false")
-    for it in get("fleets -A")["items"]:
-        name = "fleet {name} -n {namespace}".format(**it["metadata"])
-        sh(f"""kubectl patch {name} --type=merge -p '{{"metadata": {{"finalizers": null}}}}' || ! kubectl get {name}""")
+    sh("kubectl delete fleets --all -A; kubectl delete leases -A -l evenkeel.dev/fleet-resource")
     sh("kubectl delete pods -A -l evenkeel.dev/fleet --timeout=5m")
 
 

@@ -35,6 +35,24 @@ class Metric:
         return self.value
 
 
+def test_restarted_worker_takes_tasks_without_an_operator(queue):
+    apply(fleet("tasks", queue.worker_pod(grace_seconds=1)))
+    wait_for("Reporting", "tasks")
+    (pod,) = pods("tasks")
+    sh("kubectl scale deployment/evenkeel-operator --replicas=0")
+    try:
+        sh("kubectl wait pods -l app.kubernetes.io/component=operator --for=delete --timeout=60s")
+        sh(f"kubectl scale fleet/tasks --replicas=0; kill -9 $(processes {pod} worker)")
+        until("the worker has restarted", lambda: get(f"pod {pod}")["status"]["containerStatuses"][0]["restartCount"])
+        queue.start("a")
+    finally:
+        sh("kubectl scale deployment/evenkeel-operator --replicas=2")
+    until("the returning operator drains the worker", lambda: "chosen for removal" in sh(f"kubectl logs {pod}"))
+    queue.finish("a")
+    until("the worker is gone", lambda: not pods("tasks"))
+    queue.assert_each_task_ran_once()
+
+
 def test_hpa_scale_in_rollout_and_killed_operator_lose_no_task(queue, tmp_path):
     def keep_busy_until(what, check):
         def submit_and_check():

@@ -1,8 +1,24 @@
 """Tests the chart's installation, upgrade, standby, TLS and permissions, and the probe."""
 
 import json
+import time
 
-from cluster import RELEASE, apply, busybox, fleet, force_delete_fleets, get, kill_operator, leader, pods, sh, until, wait_for
+from cluster import (
+    RELEASE,
+    apply,
+    busybox,
+    fleet,
+    force_delete_fleets,
+    get,
+    kill_operator,
+    leader,
+    manifest,
+    owners,
+    pods,
+    sh,
+    until,
+    wait_for,
+)
 
 SERVER = "mkdir /tmp/www; echo idle >/tmp/www/state; exec httpd -f -p 8080 -h /tmp/www"
 REPORTER = """while sleep 2; do
@@ -11,6 +27,42 @@ REPORTER = """while sleep 2; do
 done"""
 CHECK_WEBHOOK = """echo '{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "evenkeel-exec-0-0"}}' |
   kubectl create --raw '/api/v1/namespaces/default/pods/evenkeel-exec-0-0/eviction?dryRun=All' -f -"""
+
+PROBE = {"port": 8080, "path": "/state"}
+
+
+def start_busy_worker(name):
+    """Returns the only pod of a new Fleet, whose task lasts until `finish_task`."""
+    apply(fleet(name, busybox(SERVER.replace("idle", "busy")), probe=PROBE))
+    for condition in ["Ready", "DrainProtection"]:
+        wait_for(condition, name)
+    until("the worker is busy", lambda: get(f"fleet {name}")["status"]["busyReplicas"] == 1)
+    return pods(name)[0]
+
+
+def finish_task(pod):
+    sh(f"kubectl exec {pod} -- sh -c 'echo idle >/tmp/www/state'")
+
+
+def scrape():
+    """Returns the value of each of the leader's series."""
+    lines = []
+
+    def read():
+        pod = leader()
+        (port,) = [port["containerPort"] for port in pod["spec"]["containers"][0]["ports"] if port["name"] == "metrics"]
+        lines[:] = sh(f"busybox wget -qO- http://{pod['status']['podIP']}:{port}/metrics || true").splitlines()
+        return lines
+
+    # A killed leader's pod keeps its label for a moment.
+    until("the leader serves metrics", read, timeout=60)
+    samples = (line.rsplit(" ", 1) for line in lines if line and not line.startswith("#"))
+    return {series: float(value) for series, value in samples}
+
+
+def gauge(name, fleet_name):
+    """Returns a Fleet's gauge, or 0 if the leader does not serve it."""
+    return sum(value for series, value in scrape().items() if series.startswith(name) and f'fleet="{fleet_name}"' in series)
 
 
 def can_operator(request):
@@ -62,7 +114,7 @@ def test_probed_workers_survive_scale_in_and_a_killed_operator():
     def busy_replicas():
         return get("fleet probed")["status"]["busyReplicas"]
 
-    apply(fleet("probed", busybox(SERVER), replicas=3, probe={"port": 8080, "path": "/state"}))
+    apply(fleet("probed", busybox(SERVER), replicas=3, probe=PROBE))
     wait_for("Ready", "probed")
     until("all are seen idle", lambda: busy_replicas() == 0)
     _, busy, unclear = pods("probed")
@@ -94,10 +146,47 @@ def test_annotating_the_template_restarts_the_workers():
 def test_metrics_name_the_fleet_and_its_namespace():
     apply(fleet("measured", busybox(REPORTER)))
     wait_for("Ready", "measured")
-    pod = leader()
-    (port,) = [port["containerPort"] for port in pod["spec"]["containers"][0]["ports"] if port["name"] == "metrics"]
-    lines = sh(f"busybox wget -qO- http://{pod['status']['podIP']}:{port}/metrics").splitlines()
-    assert any('fleet="measured"' in line and 'namespace="default"' in line for line in lines)
+    assert any('fleet="measured"' in series and 'namespace="default"' in series for series in scrape())
+    until("the webhook is healthy", lambda: scrape().get("evenkeel_webhook_healthy") == 1, timeout=60)
+
+
+def test_deleted_fleet_drains_through_a_killed_operator():
+    pod = start_busy_worker("deleted")
+    assert owners(f"pod {pod}") == ["Fleet", "Lease"]
+    sh("kubectl delete fleet deleted --cascade=foreground --timeout=60s")
+    kill_operator()
+    until("the next leader drains the worker", lambda: gauge("evenkeel_longest_drain_seconds", "deleted") > 5, timeout=90)
+    assert pods("deleted") == [pod]
+    finish_task(pod)
+    sh(f"kubectl wait pod/{pod} lease/evenkeel-deleted --for=delete --timeout=60s")
+    until("no alert outlasts the Fleet", lambda: not gauge("evenkeel_longest_drain_seconds", "deleted"), timeout=30)
+
+
+def test_deleting_its_lease_ends_the_tasks_of_a_deleted_fleet():
+    pod = start_busy_worker("forced")
+    sh("kubectl delete fleet forced; kubectl delete lease evenkeel-forced")
+    sh(f"kubectl wait pod/{pod} --for=delete --timeout=60s")
+
+
+def test_max_eviction_timeout_ends_a_task_that_delays_an_eviction():
+    sh(f"helm upgrade evenkeel {RELEASE} --set maxEvictionTimeout=15s")
+    pod = start_busy_worker("evicted")
+    began = time.monotonic()
+    sh(f"kubectl drain {get(f'pod {pod}')['spec']['nodeName']} --pod-selector=evenkeel.dev/fleet --timeout=90s")
+    assert time.monotonic() - began >= 15
+    sh("kubectl uncordon -l kubernetes.io/hostname")
+    until("an Event names the timeout", lambda: "EvictionTimeout" in sh("kubectl get events"), timeout=30)
+    sh(f"helm upgrade evenkeel {RELEASE} --set maxEvictionTimeout=")
+
+
+def test_event_that_announces_the_loss_of_a_node_ends_its_tasks():
+    pod = start_busy_worker("spot")
+    node = get(f"pod {pod}")["spec"]["nodeName"]
+    apply(manifest("v1", "Event", "notice", reason="SpotInterrupted", involvedObject={"kind": "Node", "name": node}))
+    try:
+        sh(f"kubectl cordon {node}; kubectl wait pod/{pod} --for=delete --timeout=60s")
+    finally:
+        sh(f"kubectl delete event notice; kubectl uncordon {node}")
 
 
 def test_writing_a_fleet_requires_permission_to_create_pods():
@@ -131,9 +220,33 @@ def test_operator_has_no_other_permissions():
         "patch validatingwebhookconfiguration/other",
         "create roles",
         "create serviceaccounts",
-        "get nodes",
+        "patch nodes",
+        "list events -n kube-system",
+        "list roles",
+        "get role/other",
+        "get lease/other -n kube-system",
+        "get namespaces",
     ]
     assert [request for request in denied if can_operator(request)] == []
+
+
+def test_operator_may_write_only_token_secrets():
+    def result(command, secret=None):
+        options = "--dry-run=server --as=system:serviceaccount:default:evenkeel-operator"
+        return sh(f"kubectl {command} {options} 2>&1 || true", json.dumps(secret))
+
+    token = manifest("v1", "Secret", "tasks-exec-1-secret-0", immutable=True)
+    token["metadata"]["labels"] = {"evenkeel.dev/fleet": "tasks"}
+    other = manifest("v1", "Secret", "database", immutable=True)
+    assert "created" in result("create -f -", token)
+    assert "may write only" in result("create -f -", other)
+    assert "may write only" in result("create -f -", token | {"immutable": False})
+    apply(token, other)
+    # The response to a patch, even to an empty one, contains the Secret.
+    assert "serverside-applied" in result("apply --server-side -f -", token)
+    assert "may write only" in result("apply --server-side -f -", other)
+    assert "may not delete" in result("delete secret tasks-exec-1-secret-0")
+    sh("kubectl delete secret tasks-exec-1-secret-0 database")
 
 
 def test_upgrade_and_reinstall_keep_workers_and_their_tokens():
@@ -148,13 +261,14 @@ def test_upgrade_and_reinstall_keep_workers_and_their_tokens():
     sh("helm uninstall evenkeel --wait --timeout 5m")
     assert sh("kubectl get deployments,roles,serviceaccounts -o name").count("evenkeel") == 0
     assert not get("validatingwebhookconfigurations")["items"]
-    assert not get("pdb")["items"]
+    until("the budgets are deleted", lambda: not get("pdb")["items"], timeout=60)
+    until("only the Fleet owns its Lease", lambda: owners("lease evenkeel-kept") == ["Fleet"], timeout=60)
     assert "finalizers" not in get("fleet kept")["metadata"]
     # Other releases still need the roles of the Fleets' users.
     assert get("clusterrole evenkeel-edit")
     sh(f"helm install evenkeel {RELEASE}")
     until("the reinstalled operator accepts the token", lambda: report_status(kept, kept) == 200)
-    until("the Fleet has its finalizer again", lambda: "finalizers" in get("fleet kept")["metadata"])
+    until("the installation owns the Lease again", lambda: owners("lease evenkeel-kept") == ["Fleet", "Role"])
     until("the webhook answers", lambda: "reachable" in sh(f"{CHECK_WEBHOOK} 2>&1 || true"))
     assert pods("kept") == before
 
@@ -210,6 +324,8 @@ def test_second_release_runs_under_restricted_pod_security():
     apply(fleet("root", busybox("sleep 3600")), namespace="second")
     until("the pod is rejected", lambda: "PodSecurity" in json.dumps(get("fleet root -n second")["status"].get("conditions")))
     sh("helm uninstall evenkeel -n second --wait --timeout 5m")
+    # Without an operator, nothing delays the deletion of a Fleet or of its Lease.
+    sh("kubectl -n second delete fleet root --timeout=60s; kubectl -n second wait lease/evenkeel-root --for=delete --timeout=60s")
     assert get("clusterrole evenkeel-edit")
 
 
@@ -220,6 +336,7 @@ def test_namespace_with_its_own_operator_can_be_deleted():
         wait_for(condition, "doomed", "third")
     sh("kubectl delete namespace third --timeout=5m")
     sh("kubectl delete validatingwebhookconfiguration evenkeel-operator-third")
+    sh("kubectl delete role,rolebinding evenkeel-operator-node-events-third")
 
 
 def test_token_is_valid_only_for_its_own_fleet_in_all_namespaces():
