@@ -52,6 +52,9 @@ const LEASES: &str =
     "/apis/coordination.k8s.io/v1/leases?labelSelector=evenkeel.dev/fleet-resource";
 /// The controllers are at rest once no pod has changed for this long.
 const QUIET: Duration = Duration::from_millis(400);
+/// How long a wave waits for pods that only the Deployment has. On a loaded machine, a create can
+/// take longer than [`QUIET`].
+const CREATE_TIMEOUT: Duration = Duration::from_secs(10);
 /// A difference counts once it has lasted this long. That includes the 30 s for which the operator
 /// may doubt that a restarted worker has no task.
 const DIFFERENCE_TIMEOUT: Duration = Duration::from_secs(45);
@@ -230,7 +233,10 @@ impl Batch {
             let sides = self.trials.iter_mut().flat_map(|trial| &mut trial.sides);
             let syncs = sides.map(|side| side.sync(&self.cluster, items(&pods["items"])));
             let is_late = began.elapsed() > DIFFERENCE_TIMEOUT;
-            if join_all(syncs).await.contains(&true) && !is_late {
+            let has_changed = join_all(syncs).await.contains(&true);
+            let awaits_pods =
+                began.elapsed() < CREATE_TIMEOUT && self.trials.iter().any(Trial::awaits_pods);
+            if (has_changed || awaits_pods) && !is_late {
                 changed_at = Instant::now();
             } else if is_late || listed_at > changed_at + QUIET {
                 let workloads = [

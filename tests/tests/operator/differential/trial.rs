@@ -97,6 +97,12 @@ impl Trial {
         }) > 0
     }
 
+    /// Returns whether the idle Fleet has yet to create pods that the Deployment has.
+    pub fn awaits_pods(&self) -> bool {
+        let wanted = |side: &Nodes| count(side, |pod| !pod.is_deleting).min(self.replicas);
+        wanted(&self.sides[1]) < wanted(&self.sides[0])
+    }
+
     /// Returns the collection and the object of each side.
     fn objects(&self) -> [(String, Value); 3] {
         let (version, quality) = self.release();
