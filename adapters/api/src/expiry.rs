@@ -235,10 +235,11 @@ pub fn on_error(request: &ExpiryRequest, refused: &Refused) -> Response {
 #[must_use]
 pub fn explain_refusal(reason: &str) -> String {
     format!(
-        "cannot keep the Job that deletes the executors if this driver is killed: {reason}. Allow \
-         the driver to get, create, patch and delete jobs.batch, and to get, create, update and \
-         delete leases; or name an owner with `config.owner` (FleetBuilder::owner); or let the \
-         executors outlive the driver with `owner: none` (FleetBuilder::without_owner)"
+        "cannot keep the Job that deletes the executors if this driver is killed: {reason}. Let \
+         the namespace's quotas and policies admit that Job, and allow the driver to get, create, \
+         patch and delete jobs.batch, and to get, create, update and delete leases; or name an owner \
+         with `config.owner` (FleetBuilder::owner); or let the executors outlive the driver with \
+         `owner: none` (FleetBuilder::without_owner)"
     )
 }
 

@@ -174,6 +174,8 @@ pub enum Diagnostic {
         /// The consequence, the cause and the remedies.
         message: String,
     },
+    /// The executors have their lifetime again, after [`LifetimeNotSet`](Self::LifetimeNotSet).
+    LifetimeRestored,
     /// A Secret with executors' credentials cannot be created, so their containers cannot start.
     #[non_exhaustive]
     SecretNotCreated {
@@ -231,6 +233,7 @@ impl Diagnostic {
             Self::OwnerNotSet { .. } => "owner_not_set",
             Self::OwnerRecreated { .. } => "owner_recreated",
             Self::LifetimeNotSet { .. } => "lifetime_not_set",
+            Self::LifetimeRestored => "lifetime_restored",
             Self::SecretNotCreated { .. } => "secret_not_created",
             Self::RecordingStopped { .. } => "recording_stopped",
             Self::InvalidConfig { .. } => "invalid_config",
@@ -429,6 +432,9 @@ impl fmt::Display for Diagnostic {
                 owner.kind, owner.name
             ),
             Self::LifetimeNotSet { message } => f.write_str(message),
+            Self::LifetimeRestored => {
+                f.write_str("the executors have their configured lifetime again")
+            }
             Self::SecretNotCreated { reason } => write!(
                 f,
                 "cannot create the Secret with the executors' credentials: {reason}; retrying"
@@ -497,7 +503,7 @@ impl Warning {
         self.operation
     }
 
-    /// Returns `true` if the [`operation`](Self::operation) has recovered.
+    /// Returns `true` if a problem has ended, such as the failure of the [`operation`](Self::operation).
     #[must_use]
     pub fn is_resolved(&self) -> bool {
         self.is_resolved
@@ -541,6 +547,7 @@ impl From<Diagnostic> for Warning {
         let (operation, is_resolved) = match diagnostic {
             Diagnostic::OperationFailed { operation, .. } => (Some(operation), false),
             Diagnostic::OperationRecovered { operation, .. } => (Some(operation), true),
+            Diagnostic::LifetimeRestored => (None, true),
             _ => (None, false),
         };
         Self {

@@ -162,7 +162,11 @@ pub enum Warning {
         timer: OwnerReference,
         /// The time until the executors are deleted, if it is known.
         within: Option<Span>,
+        /// Why the latest request has failed, unless it has had no response.
+        cause: Option<LifetimeError>,
     },
+    /// The executors have their lifetime again, after one of the warnings above.
+    LifetimeRestored,
     /// The timer is gone, and the cluster has deleted the executors with it.
     TimerGone {
         /// The timer.

@@ -9,6 +9,9 @@ use evenkeel_core::{
 };
 use jiff::{SignedDuration, Timestamp};
 
+const DETACHED: &str = "The executors are detached from the Job and keep running, but can outlive \
+                        this driver until a retry succeeds";
+
 /// Returns the diagnostic for a warning that was decided at `now`.
 pub(super) fn describe(warning: Warning, now: Timestamp) -> Diagnostic {
     let message = match warning {
@@ -19,7 +22,12 @@ pub(super) fn describe(warning: Warning, now: Timestamp) -> Diagnostic {
             let reason = reason_of(&outcome);
             return Diagnostic::SecretNotCreated { reason };
         }
+        Warning::LifetimeRestored => return Diagnostic::LifetimeRestored,
         Warning::Lifetime { message } => message,
+        Warning::Detached(LifetimeError::Refused(reason)) => format!(
+            "cannot keep the Job that deletes the executors if this driver is killed: {reason}. \
+             {DETACHED}"
+        ),
         Warning::Detached(error) => explain_detachment(&error),
         Warning::OwnedByPod(reason) => format!(
             "if this driver is killed, its executors remain until its pod is deleted: {reason}"
@@ -34,10 +42,14 @@ pub(super) fn describe(warning: Warning, now: Timestamp) -> Diagnostic {
              not patch their owner",
             pod.name
         ),
-        Warning::Expiring { timer, within } => explain_expiry(&timer, within, now),
+        Warning::Expiring {
+            timer,
+            within,
+            cause,
+        } => explain_expiry(&timer, within, cause.as_ref(), now),
         Warning::TimerGone { timer, has_expired } => {
             let cause = match has_expired {
-                true => "expired while this driver could not reach the cluster",
+                true => "expired while this driver could not extend it",
                 false => "or the Lease that it owns was deleted by someone else",
             };
             format!(
@@ -54,11 +66,10 @@ pub(super) fn describe(warning: Warning, now: Timestamp) -> Diagnostic {
 pub(super) fn explain_detachment(error: &LifetimeError) -> String {
     match error {
         LifetimeError::Refused(reason) => explain_refusal(reason),
-        LifetimeError::Failed(_) => "cannot keep the Job that deletes the executors if this driver \
-             is killed: requests for Jobs fail or time out. The executors are detached from the Job \
-             and keep running, but can outlive this driver until a retry succeeds. Check the \
-             admission webhooks for Jobs"
-            .to_owned(),
+        LifetimeError::Failed(_) => format!(
+            "cannot keep the Job that deletes the executors if this driver is killed: requests for \
+             Jobs fail or time out. {DETACHED}. Check the admission webhooks for Jobs"
+        ),
     }
 }
 
@@ -75,7 +86,20 @@ pub(super) fn explain_abandonment(reason: Abandoned) -> &'static str {
     }
 }
 
-fn explain_expiry(timer: &OwnerReference, within: Option<Span>, now: Timestamp) -> String {
+fn explain_expiry(
+    timer: &OwnerReference,
+    within: Option<Span>,
+    cause: Option<&LifetimeError>,
+    now: Timestamp,
+) -> String {
+    let remedy = match cause {
+        Some(LifetimeError::Refused(reason)) => format!("the cluster has refused that: {reason}"),
+        _ => {
+            "restore its access to the cluster, for example by logging in again, or start another \
+              driver"
+                .to_owned()
+        }
+    };
     let when = within.and_then(|within| {
         let at = now.checked_add(SignedDuration::from_millis(within.0.try_into().ok()?));
         let minutes = within.0 / 60_000;
@@ -86,8 +110,7 @@ fn explain_expiry(timer: &OwnerReference, within: Option<Span>, now: Timestamp) 
     });
     format!(
         "Kubernetes will delete all executors {}, because this driver can neither extend the Job \
-         {:?} nor detach them from it; restore its access to the cluster, for example by logging \
-         in again, or start another driver",
+         {:?} nor detach them from it; {remedy}",
         when.as_deref().unwrap_or("within 10 min"),
         timer.name
     )

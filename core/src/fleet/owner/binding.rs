@@ -218,9 +218,13 @@ impl TimerBinding {
         self.refusal.as_ref().filter(|_| self.pod().is_none())
     }
 
+    pub fn needs_timer(&self, lifetime: &Lifetime) -> bool {
+        matches!(self.goal(lifetime), Some(Goal::Expire(_)))
+    }
+
     /// Returns what keeps the executors from having the lifetime.
     pub fn warning(&self, now: Time, lifetime: &Lifetime) -> Option<Warning> {
-        let expires = matches!(self.goal(lifetime), Some(Goal::Expire(_)));
+        let expires = self.needs_timer(lifetime);
         let is_set = self.is_settled(now, lifetime) || expires && self.expiry.has_timer();
         if !is_set {
             let error = self.expiry.anchor_error().or(self.lane.error.as_ref());

@@ -466,6 +466,7 @@ impl Expiry {
             outbox.warn(Warning::Expiring {
                 timer: attachment.timer.clone(),
                 within: attachment.deleted_at.map(|at| at.since(now)),
+                cause: self.anchors.error.clone().or(self.timers.error.clone()),
             });
         }
     }

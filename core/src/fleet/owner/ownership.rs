@@ -59,6 +59,8 @@ pub(in crate::fleet) struct Ownership {
     has_started: bool,
     /// The kind of the current problem, and when to report it, unless that has been done.
     problem: Option<(Discriminant<Warning>, Option<Time>)>,
+    /// Whether a problem has been reported, and its end has not.
+    awaits_recovery: bool,
     /// The result of the latest run, until something changes. Most events concern only executors.
     idle: Option<Idle>,
 }
@@ -83,6 +85,7 @@ impl Ownership {
             current,
             has_started: false,
             problem: None,
+            awaits_recovery: false,
             idle: None,
         }
     }
@@ -236,9 +239,21 @@ impl Ownership {
         }
     }
 
+    fn has_lifetime(&self, now: Time) -> bool {
+        match (&self.lifetime, self.timers()) {
+            (Lifetime::Ended, _) => false,
+            (_, Some(binding)) if binding.needs_timer(&self.lifetime) => binding.expiry.has_timer(),
+            _ => self.is_settled(now),
+        }
+    }
+
     fn report(&mut self, now: Time, outbox: &mut Outbox) {
         let Some(warning) = self.warning(now) else {
-            self.problem = None;
+            let is_reported = self.problem.take().is_some_and(|it| it.1.is_none());
+            self.awaits_recovery |= is_reported;
+            if self.has_lifetime(now) && std::mem::take(&mut self.awaits_recovery) {
+                outbox.warn(Warning::LifetimeRestored);
+            }
             return;
         };
         let kind = discriminant(&warning);
