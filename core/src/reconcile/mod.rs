@@ -283,14 +283,15 @@ impl<'a> Planner<'a> {
         self.current = None;
     }
 
-    /// Requests a wake-up at `at`, when the plan could change. The earliest request wins.
+    /// Requests a wake-up at `at`, when the plan could change. The earliest request wins. Reasons
+    /// break ties, because the order of the requests depends on which groups the agenda skips.
     pub fn wake_at(&mut self, at: impl Into<Option<Time>>, reason: WakeReason) {
         let Some(at) = at.into() else {
             return;
         };
         let own = self.current.map(|index| &mut self.visits[index].wake);
         for wake in own.into_iter().chain([&mut self.plan.wake]) {
-            if wake.is_none_or(|(earliest, _)| at < earliest) {
+            if wake.is_none_or(|earliest| (at, reason) < earliest) {
                 *wake = Some((at, reason));
             }
         }

@@ -34,6 +34,25 @@ fn round_trip<T: DeserializeOwned>(value: &impl Serialize) -> std::result::Resul
     serde_json::from_str(&text).map_err(|error| format!("{error}: {text}"))
 }
 
+/// Describes where the states of two controllers first differ.
+fn first_difference(copy: &Controller, original: &Controller) -> String {
+    let [copy, original] = [copy, original].map(|it| serde_json::json!(it).to_string());
+    if copy == original {
+        return "lacks state that flight records omit".to_owned();
+    }
+    let same = copy
+        .chars()
+        .zip(original.chars())
+        .take_while(|(a, b)| a == b);
+    let start = same.count().saturating_sub(150);
+    let excerpt = |text: &str| String::from_iter(text.chars().skip(start).take(300));
+    format!(
+        "ended with `{}` instead of `{}`",
+        excerpt(&copy),
+        excerpt(&original)
+    )
+}
+
 impl CoreProperties {
     /// Called just before each input. Periodically runs the input on a restored copy of the
     /// controller to predict the result.
@@ -91,17 +110,16 @@ impl Invariant for CoreProperties {
                 process,
                 controller,
             } if *process == prediction.process => {
-                let same = prediction.outputs_seen == prediction.outputs.len()
-                    && prediction.controller == **controller;
+                let difference = match prediction.outputs.get(prediction.outputs_seen) {
+                    Some(output) => Some(format!("also produced {output:?}")),
+                    None => (prediction.controller != **controller)
+                        .then(|| first_difference(&prediction.controller, controller)),
+                };
                 let result = properties::check_all(controller, &prediction.input);
                 let result = result.and_then(|()| properties::check_reconfigure(controller));
                 self.prediction = None;
-                if !same {
-                    return violated(
-                        "a restored copy of the controller produced extra outputs or ended in a \
-                         different state"
-                            .to_owned(),
-                    );
+                if let Some(difference) = difference {
+                    return violated(format!("a restored copy of the controller {difference}"));
                 }
                 return result;
             }

@@ -1,0 +1,67 @@
+# Two groups requested a wake-up for the same time, and its reason depended on which one the agenda had skipped (S12).
+format: 1
+seed: 3567224374139593984
+lasts: 1196688
+lease: true
+owner: true
+config: {"engine":"none","failing":{"backoff_first":5000,"healthy_after":0,"max_failures":100000,"quota_retry":2000,"quota_retry_max":30000,"rejection_retries":0,"short_life":null},"growing":{"avoid_nodes":{"lasts":60000,"most":2,"within":60000},"avoided_node_timeout":null,"image_pull_patience":20000,"image_pull_timeout":null,"max_in_flight":1,"max_pending_counts_queued":true,"ramp":{"fixed":{"every":1000,"size":4}},"start_timeout":60000},"jitter":false,"living":{"lease_duration":60000},"other_groups":{"more_memory_timeout":60000,"roll":{"on_change":false},"shrink":{"idle":{"timeout":5000}}},"seed":2807176948,"seeing":{"check_all_containers":true,"watch_silence":75000}}
+cluster: {"grace":0,"latency":400,"nodes":4,"pods-per-node":110,"schedule":1,"start":8000,"stop":10000}
+groups: {"a":{"sidecar":false,"target":6},"q0":{"sidecar":false,"target":2},"q1":{"sidecar":false,"target":2},"q2":{"sidecar":false,"target":2},"q3":{"sidecar":false,"target":2},"q4":{"sidecar":false,"target":2},"q5":{"sidecar":false,"target":2},"q6":{"sidecar":false,"target":2},"q7":{"sidecar":false,"target":2},"q8":{"sidecar":false,"target":2}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
+protections: {"annotations":false,"driver":"outside","lifetime":true,"restriction":true,"secrets":false,"shutdown-limit":false}
+happenings:
+  - {"at":557000,"node-lost":{"back":143476,"node":2}}
+  - {"at":567000,"report":{"pod":124,"report":{"metric":{"name":"gc","value":733}}}}
+  - {"at":568000,"lease-taken":0}
+  - {"at":584000,"call":{"fate":{"throttled":15000},"verb":"delete"}}
+  - {"at":606000,"wish":{"template":{"group":"a","version":2}}}
+  - {"at":606000,"wish":{"template":{"group":"a","version":2}}}
+  - {"at":619000,"namespace-ending":144323}
+  - {"at":621000,"watch-expire":null}
+  - {"at":622000,"report":{"pod":253,"report":"busy"}}
+  - {"at":626000,"wish":{"remove":"a"}}
+  - {"at":643000,"wish":{"suspend":false}}
+  - {"at":645000,"crash-at-effect":{"after":false,"back":1000,"nth":5}}
+  - {"at":647000,"wish":{"target":{"group":"a","target":5}}}
+  - {"at":650000,"call":{"fate":{"twice":155387},"verb":"delete"}}
+  - {"at":653000,"wish":{"remove":"a"}}
+  - {"at":654000,"report":{"pod":169,"report":"kill"}}
+  - {"at":680000,"wish":{"target":{"group":"a","target":6}}}
+  - {"at":687000,"wish":{"remove":"a"}}
+  - {"at":724000,"report":{"pod":77,"report":"kill"}}
+  - {"at":727000,"wish":{"suspend":true}}
+  - {"at":735000,"wish":{"suspend":true}}
+  - {"at":737000,"wish":{"target":{"group":"a","target":1}}}
+  - {"at":745000,"call":{"fate":"request-lost","verb":"list"}}
+  - {"at":746000,"call":{"fate":{"throttled":null},"verb":"list"}}
+  - {"at":748000,"call":{"fate":{"throttled":null},"verb":"list"}}
+  - {"at":749000,"call":{"fate":{"server-error":500},"verb":"list"}}
+  - {"at":763315,"storm":{"lasts":132853,"percent":10}}
+  - {"at":789000,"owner-gone":8107}
+  - {"at":806000,"wish":{"target":{"group":"a","target":6}}}
+  - {"at":829000,"call":{"fate":{"throttled":null},"verb":"delete"}}
+  - {"at":860000,"crash-at-effect":{"after":true,"back":20000,"nth":3}}
+  - {"at":861000,"call":{"fate":"quota-race","verb":"create"}}
+  - {"at":892924,"wish":{"suspend":false}}
+  - {"at":903000,"wish":{"suspend":true}}
+  - {"at":912000,"wish":{"target":{"group":"a","target":4}}}
+  - {"at":913000,"storm":{"lasts":63650,"percent":30}}
+  - {"at":921000,"report":{"pod":203,"report":"release"}}
+  - {"at":933000,"watch-stall":null}
+  - {"at":945000,"wish":{"suspend":true}}
+  - {"at":951000,"call":{"fate":"quota-race","verb":"create"}}
+  - {"at":953000,"storm":{"lasts":77933,"percent":30}}
+  - {"at":981587,"wish":{"suspend":false}}
+  - {"at":990000,"report":{"pod":17,"report":{"disrupted":8746}}}
+  - {"at":1001000,"wish":{"suspend":false}}
+  - {"at":1006000,"slow-start":{"lasts":32650,"percent":30}}
+  - {"at":1006616,"report":{"pod":37,"report":"release"}}
+  - {"at":1021240,"crash":{"back":1000,"elsewhere":true}}
+  - {"at":1035000,"report":{"pod":230,"report":{"metric":{"name":"tasks","value":422}}}}
+  - {"at":1045000,"wish":{"suspend":true}}
+  - {"at":1059000,"call":{"fate":{"twice":10083},"verb":"create"}}
+  - {"at":1091000,"watch-expire":null}
+  - {"at":1103000,"quota":{"lasts":265221,"pods":6}}
+  - {"at":1119000,"storm":{"lasts":144533,"percent":30}}
+  - {"at":1121000,"slow-start":{"lasts":38886,"percent":100}}
+  - {"at":1129000,"wish":{"suspend":false}}
