@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs generated test cases of the controller in every size, and those of the operator and the back ends.
+# Runs generated test cases of the controller in every size, and those of Fleets and the back ends.
 # SEARCH_ROUND=N selects the Nth range of seeds.
 source .ci/lib/common.sh
 source .ci/lib/simulator.sh
@@ -21,7 +21,6 @@ search large 60 6 --size large
 search scale-in 20000 10000 --size small --faults scale-in
 search pool 1000000 100000 --faults pool --no-oracle
 search workers 100000 10000 --faults workers --no-oracle
-search operator 10000 10000 --target operator
-search evictions 10000 10000 --target operator --faults evictions
+search fleets 20000 10000 --faults fleets
 search backend 10000 2000 --target backend
 search cloud 10000 2000 --target backend --faults cloud

@@ -1,10 +1,10 @@
 //! The webhook's decision on an eviction.
 
 use evenkeel_core::{
-    ExecutorId,
+    ExecutorId, Time,
     input::Phase,
     observed::{PodView, RecordedState},
-    operator::evictions::{Budget, Decision, Removal, decide},
+    operator::evictions::{Budget, Decision, Removal, Request, decide},
 };
 
 fn pod(recorded: RecordedState, change: fn(&mut PodView)) -> PodView {
@@ -25,6 +25,13 @@ fn budget(change: fn(&mut Budget)) -> Budget {
 
 fn remove(reserves: bool, removal: Removal) -> Decision {
     Decision::Remove { reserves, removal }
+}
+
+fn with_budgets(budgets: &[Budget]) -> Request<'_> {
+    Request {
+        budgets,
+        ..Request::default()
+    }
 }
 
 #[test]
@@ -50,14 +57,18 @@ fn only_a_pod_without_a_task_is_removed_without_a_drain() {
             Decision::Wait,
         ),
     ] {
-        assert_eq!(decide(&pod, &[], false), without_budget, "{pod:?}");
+        assert_eq!(decide(&pod, &Request::default()), without_budget, "{pod:?}");
         assert_eq!(
-            decide(&pod, &[budget(|_| ())], false),
+            decide(&pod, &with_budgets(&[budget(|_| ())])),
             with_spent_budget,
             "{pod:?}"
         );
+        let dry_run = Request {
+            is_dry_run: true,
+            ..Request::default()
+        };
         assert!(
-            !matches!(decide(&pod, &[], true), Decision::Remove { .. }),
+            !matches!(decide(&pod, &dry_run), Decision::Remove { .. }),
             "{pod:?}"
         );
     }
@@ -86,6 +97,45 @@ fn budgets_apply_as_in_the_api_server() {
         (&unready, vec![lenient], remove(false, Removal::Drain)),
         (&unready, vec![budget(|_| ())], Decision::Forbid),
     ] {
-        assert_eq!(decide(pod, &budgets, false), expected, "{budgets:?}");
+        assert_eq!(
+            decide(pod, &with_budgets(&budgets)),
+            expected,
+            "{budgets:?}"
+        );
     }
+}
+
+#[test]
+fn only_evictions_from_nodes_that_stay_are_paced() {
+    let (busy, drain) = (
+        pod(RecordedState::Busy, |_| ()),
+        remove(false, Removal::Drain),
+    );
+    let evictions = [Time(0), Time(1000)];
+    for (now, replicas, node_stays, expected) in [
+        (59_000, 8, true, Decision::Postpone),
+        (59_000, 8, false, drain),
+        (59_000, 12, true, drain),
+        (60_000, 8, true, drain),
+        (60_000, 2, true, Decision::Postpone),
+    ] {
+        let request = Request {
+            now: Time(now),
+            replicas,
+            node_stays,
+            evictions: &evictions,
+            ..Request::default()
+        };
+        assert_eq!(decide(&busy, &request), expected, "{request:?}");
+    }
+}
+
+#[test]
+fn a_silent_worker_is_drained_if_it_may_have_taken_a_task_unasked() {
+    let request = Request {
+        expects_reports: true,
+        ..Request::default()
+    };
+    let decision = decide(&pod(RecordedState::Silent, |_| ()), &request);
+    assert_eq!(decision, remove(false, Removal::Drain));
 }

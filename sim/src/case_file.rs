@@ -84,6 +84,7 @@ pub(crate) fn check_target(expected: &str, text: &str) -> Result<(), ParseError>
 }
 
 /// Parses the file of a test case that [`serialize`] has written.
+#[cfg(feature = "backend")]
 pub(crate) fn deserialize<T: DeserializeOwned>(
     target: &str,
     text: &str,
@@ -99,6 +100,7 @@ pub(crate) fn deserialize<T: DeserializeOwned>(
 }
 
 /// Returns the file of a test case for the simulation `target`. The events come last.
+#[cfg(feature = "backend")]
 pub(crate) fn serialize(
     target: &str,
     case: &impl Serialize,

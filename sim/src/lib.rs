@@ -12,9 +12,9 @@
 //!   the test cases that violate one.
 //! - [`cluster_fault`] starts and ends the faults of the fake cluster.
 //! - [`pages`] renders test case runs as HTML reports.
-//! - [`operator`] simulates a Fleet with the decisions of its operator.
+
 //! - `backend`, with the feature of that name, simulates a fleet on a batch scheduler or a cloud.
-//!   Like `operator`, it has a [`Case`](search::Case) of its own, which `search` runs and shrinks.
+//!   It has a [`Case`](search::Case) of its own, which `search` runs and shrinks.
 //! - [`check`] runs hand-written scenario files, which assert each action of the controller.
 
 #[cfg(feature = "backend")]
@@ -27,7 +27,7 @@ pub mod engine;
 pub mod explore;
 pub mod generate;
 pub mod invariants;
-pub mod operator;
+
 pub mod pages;
 pub mod recorder;
 mod report;

@@ -29,4 +29,7 @@ pub struct Report {
     pub status: Status,
     /// Whether the controller completed a shutdown.
     pub finished: bool,
+    /// How often each situation of a Fleet has occurred.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub situations: BTreeMap<&'static str, u64>,
 }

@@ -63,7 +63,6 @@ fn dash_is_a_standard_stream_or_is_rejected() {
 
 #[test]
 fn search_and_replay_select_the_simulation() {
-    let operator = "format: 1\ntarget: operator\nseed: 1\nevictions: false\nfaults: []\n";
     let search = |target, faults| {
         [
             "search",
@@ -75,10 +74,8 @@ fn search_and_replay_select_the_simulation() {
         ]
     };
     for (args, input, status, expected) in [
-        (&search("operator", "evictions")[..], "", 0, "1 test cases"),
-        (&search("backend", "cloud"), "", 0, "1 test cases"),
+        (&search("backend", "cloud")[..], "", 0, "1 test cases"),
         (&search("backend", "pool"), "", 2, "`swarm` or `cloud`"),
-        (&["replay", "-"], operator, 0, "no invariant was violated"),
         (
             &["replay", "-"],
             "format: 1\ntarget: x\n",

@@ -13,6 +13,7 @@ use evenkeel::{
 use evenkeel_sim::{
     Setup, Simulation,
     engine::{self, EngineBehavior},
+    generate::{self, Mix, Size},
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -167,4 +168,10 @@ fn fleet_converges_after_faults_with_more_seeds() {
         run_with_faults(100 + seed, EngineMode::None);
         run_with_faults_and_claims(200 + seed, seed % 2 == 0);
     }
+}
+
+#[test]
+fn a_driver_says_when_its_executors_have_their_lifetime_again() {
+    let company = |seed| generate::test_case(seed, Some(Size::Small), &Mix::Company);
+    crate::targets::check_seeds(company, 0..40, &["restored lifetime"]);
 }

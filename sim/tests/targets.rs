@@ -1,4 +1,4 @@
-//! The checks that the tests of the operator's and the back ends' simulations share.
+//! The checks that the tests of the Fleets' and the back ends' simulations share.
 
 use evenkeel_sim::search::{Case, Progress, Search};
 use std::ops::Range;

@@ -1,8 +1,5 @@
 //! The labels and annotations on executor pods, and helpers for their values.
 
-use evenkeel_core::observed::Reporter;
-use std::collections::BTreeMap;
-
 /// The fleet that a pod belongs to. Lists and watches select on this label.
 pub const FLEET: &str = "evenkeel.dev/fleet";
 /// The group within the fleet.
@@ -34,6 +31,17 @@ pub const STATE: &str = "evenkeel.dev/state";
 pub const DISPLACED: &str = "evenkeel.dev/displaced";
 /// The label that is `true` on a service's pod whose eviction waits for its drain (MOVE).
 pub const EVICTED: &str = "evenkeel.dev/evicted";
+/// The annotation with the time at which a service's pod was first evicted (MOVE).
+pub const EVICTED_AT: &str = "evenkeel.dev/evicted-at";
+/// The annotation with the time at which the drain of a service's worker began.
+pub const DRAINING_SINCE: &str = "evenkeel.dev/draining-since";
+/// The annotation with a hash of the URL to which a service's worker reports.
+pub const REPORTS_TO: &str = "evenkeel.dev/reports-to";
+/// The annotation that names the Secret with a worker's token.
+pub const TOKEN_SECRET: &str = "evenkeel.dev/token-secret";
+/// The annotation with the UID of the pod for which the reporters were recorded. A restored pod has
+/// another UID.
+pub const RECORDED_FOR: &str = "evenkeel.dev/recorded-for";
 /// The annotation that records in which run a worker has had a sample of its probe's metric.
 pub const SAMPLED_RUN: &str = "evenkeel.dev/sampled-run";
 /// The annotation that is `true` on a service's pod if the pod restarts its containers (SERVICE).
@@ -73,21 +81,6 @@ pub fn selector(fleet: &str, all: bool) -> String {
     } else {
         format!("{FLEET}={fleet},{FINISHED}!=true")
     }
-}
-
-/// Returns the annotations that set or remove the records of these reporters (SERVICE).
-#[must_use]
-pub fn reporter_annotations(
-    changes: Option<&BTreeMap<Reporter, Option<u32>>>,
-) -> BTreeMap<String, Option<String>> {
-    let marker = changes.map(|_| (HAS_REPORTERS.to_owned(), Some("true".to_owned())));
-    let records = changes.into_iter().flatten().map(|(reporter, restarts)| {
-        (
-            format!("{REPORTER_PREFIX}{reporter}"),
-            restarts.map(|it| it.to_string()),
-        )
-    });
-    records.chain(marker).collect()
 }
 
 /// Formats a template hash as a label value.

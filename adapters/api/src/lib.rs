@@ -10,6 +10,7 @@ pub mod expiry;
 pub mod items;
 pub mod labels;
 pub mod lines;
+pub mod operator;
 pub mod owner;
 pub mod pod;
 pub mod quantity;

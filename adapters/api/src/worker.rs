@@ -2,13 +2,18 @@
 
 use super::{
     labels,
-    pod::{ContainerStatus, Pod},
+    operator::is_fleet_owner,
+    pod::{ContainerStatus, Metadata, Pod},
     view::main_container,
 };
 use evenkeel_core::{
+    Time,
     input::{ContainerView, Phase},
-    observed::{ContainerId, ContainerRun, Gate, PodView, RecordedState, Stopped, WorkerPod},
+    observed::{
+        ContainerId, ContainerRun, Gate, PodView, RecordedState, Stopped, UrlId, WorkerPod,
+    },
 };
+use jiff::Timestamp;
 use std::sync::Arc;
 
 const DELETION_COST: &str = "controller.kubernetes.io/pod-deletion-cost";
@@ -78,9 +83,17 @@ fn worker_pod(pod: &Pod) -> WorkerPod {
     let run = |it: &ContainerStatus| {
         ContainerRun::new(&it.name, it.restart_count, it.state.running.is_some())
     };
+    let recorded_for = annotations.get(labels::RECORDED_FOR);
+    let is_restored = recorded_for.is_some_and(|uid| *uid != pod.metadata.uid);
     let reporters = annotations.iter().filter_map(|(key, restarts)| {
         let reporter = key.strip_prefix(labels::REPORTER_PREFIX)?.parse().ok()?;
-        Some((reporter, restarts.parse().ok()?))
+        // The records of a restored pod belong to a run that no container of this one has.
+        let restarts = if is_restored {
+            u32::MAX
+        } else {
+            restarts.parse().ok()?
+        };
+        Some((reporter, restarts))
     });
     let mut waiting = statuses().filter_map(|it| it.state.waiting.as_ref()?.message.as_deref());
     let is_own_secret = |message: &str| {
@@ -105,7 +118,31 @@ fn worker_pod(pod: &Pod) -> WorkerPod {
     let sampled_run = annotations.get(labels::SAMPLED_RUN);
     worker.sampled_run = sampled_run.and_then(|run| run.parse().ok());
     worker.lacks_token = waiting.any(is_own_secret);
+    worker.draining_since = recorded_time(&pod.metadata, labels::DRAINING_SINCE);
+    worker.evicted_at = recorded_time(&pod.metadata, labels::EVICTED_AT);
+    let url = annotations.get(labels::REPORTS_TO);
+    worker.url = url
+        .and_then(|it| u64::from_str_radix(it, 16).ok())
+        .map(UrlId);
+    worker.token_secret = (annotations.get(labels::TOKEN_SECRET)).map(|it| (**it).into());
+    worker.refuses_controller = pod.metadata.labels.contains_key(labels::QUEUE)
+        && (annotations.get(labels::QUEUED_WITH_OWNER)).is_none_or(|it| it != "true");
+    let fleet = pod.metadata.labels.get(labels::FLEET).map_or("", |it| it);
+    for owner in &pod.metadata.owner_references {
+        match is_fleet_owner(owner, fleet) {
+            true => drop(worker.owners.insert((*owner.uid).into())),
+            false => worker.refuses_controller = true,
+        }
+    }
     worker
+}
+
+/// Returns the time in an annotation. That of a restored pod may be from before its creation.
+#[must_use]
+pub fn recorded_time(metadata: &Metadata, key: &str) -> Option<Time> {
+    let at: Timestamp = metadata.annotations.get(key)?.parse().ok()?;
+    let at = at.max(metadata.creation_timestamp.unwrap_or(at));
+    at.as_millisecond().try_into().ok().map(Time)
 }
 
 /// Returns whether a container does not run, apart from the init containers that have succeeded.

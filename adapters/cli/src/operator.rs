@@ -84,7 +84,10 @@ pub struct Args {
     /// Without the webhook, give each Fleet a PodDisruptionBudget that blocks all evictions
     #[arg(long, conflicts_with = "webhook_listen")]
     standing_budgets: bool,
-    /// Remove the Fleets' finalizers and budgets and exit, after the operator was uninstalled
+    /// Send SIGTERM to any worker whose tasks have delayed its eviction for this long, e.g. 10m
+    #[arg(long, value_name = "DURATION", value_parser = crate::args::parse_duration)]
+    max_eviction_timeout: Option<evenkeel::core::Span>,
+    /// After an uninstall without the chart, delete the budgets, let pods go with their Fleets, and exit
     #[arg(long, conflicts_with_all = ["listen", "webhook_listen", "standing_budgets"])]
     clean_up: bool,
     /// The operator's own pod, which gets the label evenkeel.dev/leader=true while it leads
@@ -163,6 +166,7 @@ pub fn operator(args: &Args) -> Result<Exit, CliError> {
         let mut options = Options::default();
         options.all_namespaces = args.all_namespaces;
         options.standing_budgets = args.standing_budgets;
+        options.max_eviction_timeout = args.max_eviction_timeout;
         (options.pod, options.memory_limit) = (args.leader_pod.clone(), args.memory_limit);
         let serve_metrics = |address| command::start_metrics_server(address, print::log);
         let metrics_server = args.metrics_listen.map(serve_metrics).transpose()?;

@@ -352,9 +352,8 @@ fn the_runbook_explains_each_reason_of_a_blocked_group() {
 fn the_runbook_explains_each_reason_of_a_fleet_condition() {
     let files = [
         "operator/src/status.rs",
-        "operator/src/drains/mod.rs",
-        "operator/src/drains/protection.rs",
-        "operator/src/old_release.rs",
+        "../core/src/operator/conditions.rs",
+        "../core/src/operator/protection.rs",
         "operator/src/workload/conflicts.rs",
         "operator/src/workload/mod.rs",
         "operator/src/workload/status.rs",
@@ -409,6 +408,7 @@ fn each_metric_is_documented() {
         "driver/src/spool",
         "http/src/api_problems",
         "http/src/pool_metrics",
+        "operator/src/metrics",
         "operator/src/worker_api",
     ];
     let served = served

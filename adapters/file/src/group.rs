@@ -102,7 +102,7 @@ keys! {
         self_reporting: bool | "WORK" | "SWITCH" | "`false`" | "true",
         /// With `self_reporting`, an older `idle` report counts as busy.
         report_timeout: Option<Duration> | "WORK" | "a duration, not 0" | "implied `30s`" | "1m",
-        /// With `self_reporting`, how long a lower target or a rollout waits for a chosen worker.
+        /// With `self_reporting`, how long a lower target, a rollout or an eviction from a Fleet waits for a chosen worker.
         busy_timeout: Option<OrNever> | "WORK" | "OR_NEVER" | "implied `never`" | "6h",
         /// With `cluster: process`, whether each executor starts in its own temporary directory. A
         /// pool's executors always do.

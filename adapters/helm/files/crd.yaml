@@ -49,7 +49,7 @@ spec:
             description: "The desired state."
             properties:
               busyTimeout:
-                description: "How long a lower target or a rollout waits for a chosen worker. Takes a duration (90s, 1h30m), or never. Default: never."
+                description: "How long a lower target, a rollout or an eviction from a Fleet waits for a chosen worker. Takes a duration (90s, 1h30m), or never. Default: never."
                 pattern: "^(never|0+|([0-9]+(ms|s|m|h))+)$"
                 type: string
               drainBy:

@@ -1,16 +1,16 @@
-//! Removes what would block a drain or a deletion once no operator runs: the Fleets' finalizers and
-//! their disruption budgets.
+//! Does what the garbage collector does after an uninstall, for an operator whose role has not owned
+//! anything: it deletes the budgets, and makes the pods depend on their Fleets alone.
 
 use super::{
-    drains::disruption_budget::{self, Summary},
-    finalizer,
+    drains::disruption_budget,
+    finalizer, record,
     resource::{self, Lenient},
 };
-use evenkeel_api::labels;
+use evenkeel_api::operator::lease_name;
 use evenkeel_kube::shared::objects::{ObjectError, Objects};
-use k8s_openapi::api::policy::v1::PodDisruptionBudget;
-use kube::{ResourceExt, core::ObjectList};
-use serde_json::Value;
+use kube::core::ObjectList;
+use serde::de::IgnoredAny;
+use serde_json::json;
 
 /// Cleans up in `namespace`, or in all namespaces.
 pub(super) async fn run(objects: &Objects, namespace: Option<&str>) -> Result<(), ObjectError> {
@@ -19,47 +19,30 @@ pub(super) async fn run(objects: &Objects, namespace: Option<&str>) -> Result<()
         Err(error) if error.code == Some(404) => Vec::new(),
         Err(error) => return Err(error),
     };
-    for fleet in fleets {
-        ignore_missing(remove_finalizer(objects, fleet).await)?;
+    for Lenient(fleet) in fleets.iter().filter(|it| it.0.has_finalizer()) {
+        finalizer::remove(objects, &fleet.key()).await?;
     }
-    let collection = disruption_budget::collection(namespace);
-    let path = format!("{collection}?labelSelector={}", labels::FLEET);
-    let budgets: ObjectList<PodDisruptionBudget> = objects.get(&path).await?;
-    for budget in budgets {
-        let collection = disruption_budget::collection(budget.namespace().as_deref());
-        let path = format!("{collection}/{}", budget.name_any());
-        if Summary::of(budget).fleet.is_some() {
-            ignore_missing(objects.delete(&path).await.map(drop))?;
+    for key in disruption_budget::list_fleets(objects, namespace).await? {
+        disruption_budget::delete(objects, &key).await?;
+    }
+    for recorded in record::list(objects, namespace).await? {
+        let key = recorded.key();
+        let Some(Lenient(fleet)) = fleets.iter().find(|it| it.0.key() == key) else {
+            let ((namespace, name), lease) = (&key, lease_name(&key.1));
+            tracing::warn!(
+                target: "evenkeel::operator::clean_up",
+                "workers of the deleted Fleet {name} may still have tasks; remove them later with: kubectl -n {namespace} delete lease {lease}"
+            );
+            continue;
+        };
+        let patch = json!({"metadata": {"ownerReferences": [fleet.owner_reference()]}});
+        match objects
+            .patch::<IgnoredAny>(&record::path(&key), &patch)
+            .await
+        {
+            Err(error) if error.code != Some(404) => return Err(error),
+            _ => {}
         }
     }
     Ok(())
-}
-
-async fn remove_finalizer(objects: &Objects, mut fleet: Lenient) -> Result<(), ObjectError> {
-    while fleet.0.has_finalizer() {
-        match finalizer::set(objects, &fleet.0, false).await {
-            Err(error) if error.code == Some(409) => {}
-            result => return result,
-        }
-        fleet = objects.get(&resource::path(&fleet.0.key())).await?;
-    }
-    Ok(())
-}
-
-fn ignore_missing(result: Result<(), ObjectError>) -> Result<(), ObjectError> {
-    match result {
-        Err(error) if error.code == Some(404) => Ok(()),
-        result => result,
-    }
-}
-
-/// Cleans up in `scope` if the operator's own `namespace` is being deleted, so that no operator follows.
-pub(super) async fn after_last_operator(objects: &Objects, namespace: &str, scope: Option<&str>) {
-    let path = format!("/api/v1/namespaces/{namespace}");
-    let namespace: Value = objects.get(&path).await.unwrap_or_default();
-    if namespace["metadata"]["deletionTimestamp"].is_string()
-        && let Err(error) = run(objects, scope).await
-    {
-        tracing::warn!(target: "evenkeel::operator::clean_up", "cannot remove the finalizers and the budgets: {error}");
-    }
 }

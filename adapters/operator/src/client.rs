@@ -1,13 +1,12 @@
 //! Reads and scales a Fleet through the API server, for the command line.
 
 use super::{
-    old_release::TAKES_TASKS,
     release::Release,
     resource::{Lenient, path},
     status::{INVALID_SPEC, READY, STALLED},
     workload::deployment_path,
 };
-use evenkeel_core::{ExecutorId, observed::PodView};
+use evenkeel_core::{ExecutorId, observed::PodView, operator::TAKES_TASKS};
 use evenkeel_kube::{
     KubeCluster,
     shared::objects::{ObjectError, Objects},

@@ -214,6 +214,11 @@ pub(super) fn spec_schema() -> Value {
                     report or by probe.drain, and its pod is deleted after its tasks. SIGTERM: its pod is deleted \
                     at once, and terminationGracePeriodSeconds must cover its tasks. Default: Request.",
             },
+            "evictionTimeout": {
+                "type": "string", "pattern": DURATION_PATTERN,
+                "description": "How long a worker's tasks may delay its eviction, as in the drain of a node. \
+                    busyTimeout applies too. Takes a duration (90s, 1h30m), or never. Default: never.",
+            },
             "probe": probe_schema(),
             "roll": roll_schema(),
             "workerIdentity": {
@@ -300,6 +305,11 @@ fn status_schema() -> Value {
             "sigtermTemplates": {
                 "type": "array", "items": {"type": "string"},
                 "description": "Hashes of the templates whose workers are drained by SIGTERM.",
+            },
+            "reportingHabits": {
+                "type": "object", "additionalProperties": {"type": "string", "enum": ["Steady", "Pauses"]},
+                "description": "Whether the workers of each template report steadily during their tasks, by the \
+                    template's hash.",
             },
             "sampledMetrics": {
                 "type": "object", "additionalProperties": {"type": "array", "items": {"type": "string"}},

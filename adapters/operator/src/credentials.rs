@@ -5,15 +5,15 @@
 //! identifies the worker after the Fleet was recreated or the operator's key was lost. With
 //! [`Identity::PodAddress`], the token is in the pod, and is valid only from the pod's address.
 
-use super::{pod_env, pods::Pods};
+use super::{machine::Machine, pod_env};
 use evenkeel_api::labels;
-use evenkeel_core::{ExecutorId, Snapshot, operator::tokens::MissingTokens};
+use evenkeel_core::ExecutorId;
 use evenkeel_kube::shared::objects::ObjectError;
-use evenkeel_port::util::lock;
+
 use evenkeel_runtime::token::{ExecutorTokens, TOKEN_ENV_VAR, constant_time_eq, token_digest};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, sync::Mutex};
+use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::Mutex as AsyncMutex;
 
 /// The annotation that is `true` on a pod whose token is valid only from its own address.
@@ -54,22 +54,21 @@ impl Expected {
 }
 
 pub(super) struct Credentials {
-    pods: Pods,
+    machine: Arc<Machine>,
     tokens: ExecutorTokens,
     /// These differ from `tokens`, which the listener accepts from any address.
     bound_tokens: ExecutorTokens,
-    missing: Mutex<MissingTokens>,
+
     expected: AsyncMutex<BTreeMap<ExecutorId, Expected>>,
 }
 
 impl Credentials {
-    pub fn new(pods: Pods, key: &str) -> Self {
-        let fleet = pods.fleet.1.as_str().into();
+    pub fn new(machine: Arc<Machine>, key: &str) -> Self {
+        let fleet = machine.pods.fleet.1.as_str().into();
         Self {
             tokens: ExecutorTokens::new(&fleet, key),
             bound_tokens: ExecutorTokens::new(&fleet, &format!("{key}/address")),
-            pods,
-            missing: Mutex::default(),
+            machine,
             expected: AsyncMutex::default(),
         }
     }
@@ -80,6 +79,9 @@ impl Credentials {
             Identity::Secret => {
                 let digest = token_digest(self.tokens.token_for(id).as_bytes());
                 pod["metadata"]["annotations"][labels::TOKEN_DIGEST] = digest.into();
+                if let Some(name) = pod_env::secret(pod, TOKEN_ENV_VAR).map(Value::from) {
+                    pod["metadata"]["annotations"][labels::TOKEN_SECRET] = name;
+                }
             }
             Identity::PodAddress => {
                 let token = self.bound_tokens.token_for(id);
@@ -91,21 +93,17 @@ impl Credentials {
         }
     }
 
-    /// Returns the workers that cannot start without their Secrets, and forgets those that are gone.
-    pub fn stranded(&self, snapshot: &Snapshot) -> Vec<ExecutorId> {
-        if let Ok(mut expected) = self.expected.try_lock() {
-            expected.retain(|id, _| snapshot.executor(*id).is_some());
-        }
-        lock(&self.missing).stranded(self.pods.context.now(), snapshot)
-    }
-
     /// Returns what a worker's pod says about its token. Each pod is read once.
     pub async fn expected(&self, id: ExecutorId) -> Result<Expected, ObjectError> {
         let mut known = self.expected.lock().await;
         if let Some(expected) = known.get(&id) {
             return Ok(expected.clone());
         }
-        let expected = Expected::of(&self.pods.get(id).await?);
+        let expected = Expected::of(&self.machine.pods.get(id).await?);
+        // Each time that the map doubles, it forgets the workers that are gone.
+        if known.len().is_power_of_two() {
+            (self.machine).read(|state| known.retain(|id, _| state.operator.knows_worker(*id)));
+        }
         Ok(known.entry(id).or_insert(expected).clone())
     }
 }

@@ -1,10 +1,10 @@
 //! Writes a Fleet's Events in the background. The [`Reporter`](evenkeel_kube_events::Reporter) writes those
 //! about the controller's problems.
 
-use super::{Context, resource::FleetResource};
+use super::resource::FleetResource;
 use evenkeel_kube::{KubeCluster, events::EventWriter};
 use evenkeel_port::util::lock;
-use kube::ResourceExt;
+
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex},
@@ -29,14 +29,6 @@ pub(super) struct Events {
 }
 
 impl Events {
-    /// Returns a writer with a client of its own.
-    pub fn of_fleet(context: &Context, fleet: &FleetResource) -> Self {
-        let (namespace, name) = fleet.key();
-        let cluster = context.connection.cluster(&namespace, &name).direct();
-        cluster.set_object_labels(fleet.labels());
-        Self::start(cluster, fleet)
-    }
-
     pub fn start(cluster: Arc<KubeCluster>, fleet: &FleetResource) -> Self {
         // The reporter logs a warning if Events are forbidden.
         let (warnings, _) = mpsc::channel(1);

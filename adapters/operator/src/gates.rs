@@ -1,39 +1,57 @@
-//! Gives new pods a readiness gate, and sets it as [`gates::due`] decides.
+//! Gives new pods a readiness gate, and sets it.
 
-use super::pods::{Patched, Pods};
+use super::{machine::Machine, pods::written};
 use evenkeel_api::labels;
-use evenkeel_core::{
-    ExecutorId, Snapshot,
-    operator::gates::{self, Change},
-};
-use evenkeel_port::util::lock;
+use evenkeel_core::{ExecutorId, Span, Uid, operator::Written};
 use jiff::Timestamp;
 use serde_json::{Value, json};
-use std::{
-    collections::BTreeSet,
-    sync::{Arc, Mutex},
-    time::Duration,
-};
-use tokio::time::Instant;
-use tracing::Instrument;
+use std::sync::Arc;
 
 /// How long it is remembered whether the operator can set a gate.
-const CHECK_INTERVAL: Duration = Duration::from_secs(300);
+const CHECK_INTERVAL: Span = Span::seconds(300);
 const REVIEWS: &str = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
 
-pub(super) struct Gates {
-    pods: Pods,
-    /// Whether the operator can set a gate, and when that was found.
-    is_usable: tokio::sync::Mutex<Option<(bool, Instant)>>,
-    in_flight: Mutex<BTreeSet<ExecutorId>>,
-    /// The pods that can never be Ready, because the server refuses to open their gates.
-    stranded: Mutex<Vec<ExecutorId>>,
+pub(super) fn add_to(pod: &mut Value) {
+    pod["metadata"]["annotations"][labels::GATE] = "gated".into();
+    let gate = json!({"conditionType": labels::GATE});
+    match &mut pod["spec"]["readinessGates"] {
+        Value::Array(gates) => gates.push(gate),
+        gates => *gates = json!([gate]),
+    }
 }
 
-fn to_json(change: &Change) -> Value {
+/// Returns whether the operator can open a gate. A pod could otherwise never be Ready.
+pub(super) async fn are_usable(machine: &Arc<Machine>) -> bool {
+    let (pods, known) = (&machine.pods, machine.read(|state| state.has_gates));
+    let is_fresh = |(_, at): &(bool, _)| pods.context.now().since(*at) < CHECK_INTERVAL;
+    if let Some((is_usable, _)) = known.filter(is_fresh) {
+        return is_usable;
+    }
+    let namespace = &pods.fleet.0;
+    let request = json!({"namespace": namespace, "verb": "patch", "resource": "pods", "subresource": "status"});
+    let review = json!({"spec": {"resourceAttributes": request}});
+    let objects = pods.context.lanes.reviews.turn(namespace).await;
+    let Ok(review) = objects.create(REVIEWS, &review).await else {
+        return known.is_some_and(|(is_usable, _)| is_usable);
+    };
+    let is_usable = review["status"]["allowed"] == true;
+    if !is_usable && known.is_none() {
+        let note = "draining workers stay in their Services, because the operator may not patch \
+                    pods/status";
+        pods.events.warn("NoReadinessGate", note);
+    }
+    machine.step(|state, now| state.has_gates = Some((is_usable, now)));
+    is_usable
+}
+
+pub(super) async fn set(
+    machine: &Arc<Machine>,
+    (id, uid): (ExecutorId, &Uid),
+    is_open: bool,
+) -> Written {
     let now = format!("{:.0}", Timestamp::now());
     let condition = |kind, status, reason| json!({"type": kind, "status": status, "reason": reason, "lastTransitionTime": now});
-    let conditions = match change.is_open {
+    let conditions = match is_open {
         true => vec![condition(labels::GATE, "True", "TakesTasks")],
         // The kubelet would derive the second condition, but later.
         false => vec![
@@ -41,82 +59,10 @@ fn to_json(change: &Change) -> Value {
             condition("Ready", "False", "ReadinessGatesNotReady"),
         ],
     };
-    json!({"metadata": {"uid": change.uid.to_string()}, "status": {"conditions": conditions}})
-}
-
-impl Gates {
-    pub fn new(pods: Pods) -> Arc<Self> {
-        Arc::new(Self {
-            pods,
-            is_usable: tokio::sync::Mutex::default(),
-            in_flight: Mutex::default(),
-            stranded: Mutex::default(),
-        })
+    let patch = json!({"metadata": {"uid": uid.to_string()}, "status": {"conditions": conditions}});
+    let result = written(machine.pods.patch(id, "/status", &patch).await);
+    if is_open && matches!(result, Written::Refused(_)) {
+        machine.step(|state, now| state.has_gates = Some((false, now)));
     }
-
-    /// Adds the gate to a manifest, unless the operator could not open it. Returns whether it has.
-    pub async fn add_to(&self, pod: &mut Value) -> bool {
-        if !self.is_usable().await {
-            return false;
-        }
-        pod["metadata"]["annotations"][labels::GATE] = "gated".into();
-        let (gates, gate) = (
-            &mut pod["spec"]["readinessGates"],
-            json!({"conditionType": labels::GATE}),
-        );
-        match gates.as_array_mut() {
-            Some(gates) => gates.push(gate),
-            None => *gates = json!([gate]),
-        }
-        true
-    }
-
-    async fn is_usable(&self) -> bool {
-        let mut known = self.is_usable.lock().await;
-        if let Some((is_usable, _)) = known.filter(|(_, at)| at.elapsed() < CHECK_INTERVAL) {
-            return is_usable;
-        }
-        let namespace = &self.pods.fleet.0;
-        let request = json!({"namespace": namespace, "verb": "patch", "resource": "pods", "subresource": "status"});
-        let review = json!({"spec": {"resourceAttributes": request}});
-        let objects = self.pods.context.lanes.reviews.turn(namespace).await;
-        let Ok(review) = objects.create(REVIEWS, &review).await else {
-            return known.is_some_and(|(is_usable, _)| is_usable);
-        };
-        let is_usable = review["status"]["allowed"] == true;
-        if !is_usable && known.is_none() {
-            let note = "draining workers stay in their Services, because the operator may not \
-                        patch pods/status";
-            self.pods.events.warn("NoReadinessGate", note);
-        }
-        *known = Some((is_usable, Instant::now()));
-        is_usable
-    }
-
-    /// Sends a change in the background, unless one for the same pod is in flight.
-    pub fn set(self: &Arc<Self>, change: Change) {
-        let (this, id) = (self.clone(), change.executor);
-        if !lock(&self.in_flight).insert(id) {
-            return;
-        }
-        let write = async move {
-            let result = this.pods.patch_status(id, &to_json(&change)).await;
-            if result == Patched::Refused && change.is_open {
-                *this.is_usable.lock().await = Some((false, Instant::now()));
-                lock(&this.stranded).push(id);
-            }
-            lock(&this.in_flight).remove(&id);
-        };
-        tokio::spawn(write.in_current_span());
-    }
-
-    /// Starts the changes that are due. Returns the workers that have to be replaced.
-    pub fn repair(self: &Arc<Self>, snapshot: &Snapshot) -> Vec<ExecutorId> {
-        let stranded = std::mem::take(&mut *lock(&self.stranded));
-        let changes = gates::due(snapshot).into_iter();
-        for change in changes.filter(|it| !stranded.contains(&it.executor)) {
-            self.set(change);
-        }
-        stranded
-    }
+    result
 }

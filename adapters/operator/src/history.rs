@@ -2,6 +2,7 @@
 //! operator.
 
 use super::{probe, resource::FleetResource, settings::Spec, status::Status};
+use evenkeel_core::operator::Workers;
 use serde_json::Value;
 
 /// Two specs as JSON, without `replicas` and credentials. An empty text means that there is none.
@@ -11,15 +12,6 @@ pub(super) struct History {
     pub accepted: String,
     /// The spec before the current rollout, whose template replaces lost outdated workers.
     pub previous: String,
-}
-
-/// Which workers a Fleet has when its template changes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Workers {
-    None,
-    /// More of them are Ready with the outgoing template than with the previous one.
-    MostlyOutgoing,
-    Other,
 }
 
 fn parse(spec: &str) -> Value {

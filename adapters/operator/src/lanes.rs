@@ -18,6 +18,7 @@ pub(super) struct Lanes {
     pub secrets: Lane,
     pub budgets: Lane,
     pub statuses: Lane,
+    pub leases: Lane,
     pub deployments: Lane,
     /// Reads and access reviews, which no webhook can delay.
     pub reviews: Lane,
@@ -34,6 +35,7 @@ impl Lanes {
             secrets: lane(),
             budgets: lane(),
             statuses: lane(),
+            leases: lane(),
             deployments: lane(),
             reviews: lane(),
         }

@@ -1,5 +1,6 @@
-//! Leader election: the one Lease that an operator renews on behalf of all its fleets.
+//! Leader election: the Lease that decides which operator of a namespace runs the Fleets.
 
+use super::{Context, record};
 use evenkeel_core::{
     Span, Time,
     config::LeaseConfig,
@@ -7,9 +8,10 @@ use evenkeel_core::{
     output::LeaseOperation,
 };
 use evenkeel_kube::{KubeCluster, shared::Term};
-use evenkeel_port::{Cluster, LeaseError};
+use evenkeel_port::{Cluster, LeaseError, LeaseSpec};
 use evenkeel_runtime::{Identity, LeaseKeeper, LeaseStep, status_lines};
 use jiff::Timestamp;
+use k8s_openapi::api::coordination::v1::Lease;
 use std::time::{Duration, Instant, SystemTime};
 use tokio::time::{sleep, timeout};
 
@@ -19,6 +21,38 @@ const DURATION: Span = Span::seconds(15);
 const RENEW_INTERVAL: Duration = Duration::from_secs(3);
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The duration of a Fleet's Lease that an operator of version 0.3 holds, and never renews.
+const UNRENEWED_DURATION_S: u32 = 10 * 365 * 24 * 3600;
+/// How long the leader Lease of such an operator must have been left alone before it counts as gone.
+const ABANDONED_AFTER_S: i64 = 60;
+
+/// Makes such a Lease expire like any other, once no operator leads in its holder's namespace.
+pub(super) async fn expire_abandoned(context: &Context, lease: &mut LeaseSpec) {
+    let holder = lease
+        .holder
+        .as_deref()
+        .filter(|_| lease.duration_s == UNRENEWED_DURATION_S);
+    let Some(namespace) = holder.and_then(Identity::operator_namespace) else {
+        return;
+    };
+    let path = record::path(&(namespace.to_owned(), NAME.to_owned()));
+    let is_gone = match context
+        .lanes
+        .reviews
+        .turn(namespace)
+        .await
+        .get::<Lease>(&path)
+        .await
+    {
+        Ok(leader) => (leader.spec.and_then(|it| it.renew_time))
+            .is_none_or(|at| Timestamp::now().as_second() - at.0.as_second() > ABANDONED_AFTER_S),
+        Err(error) => error.code == Some(404),
+    };
+    if is_gone {
+        lease.duration_s = 1;
+    }
+}
 
 pub(super) struct Leader {
     cluster: KubeCluster,

@@ -1,16 +1,14 @@
 //! The operator, which runs one fleet for each `Fleet` object in a cluster.
 //!
 //! It is the engine of each fleet: it passes on the spec and the workers' reports, and publishes
-//! the status. All decisions about executors remain with the core, including those about probes,
-//! tokens and pod labels, which are in [`evenkeel_core::operator`].
+//! the status. The core makes all decisions about a Fleet's workers, in its controller and in
+//! [`evenkeel_core::operator`].
 //!
 //! This crate serves the `evenkeel` command, and is not a stable API.
 
 mod budget;
 mod clean_up;
 mod client;
-mod controller;
-mod crash_loop;
 mod crd;
 mod credentials;
 mod drains;
@@ -23,20 +21,23 @@ mod gates;
 mod history;
 mod hooks;
 mod incidents;
+mod installation;
 mod lanes;
 mod leader;
 mod leader_label;
-mod old_release;
+mod machine;
+mod metrics;
 mod pod_env;
 mod pod_schema;
 mod pods;
 mod probe;
 mod prober;
 mod publisher;
-mod recorder;
+mod record;
 mod release;
 mod resource;
 mod runner;
+mod running;
 mod settings;
 mod shared_watch;
 mod starting;
@@ -48,6 +49,7 @@ mod webhook;
 mod wording;
 mod worker_api;
 mod workload;
+mod writes;
 
 pub use client::{FleetClient, FleetClientError};
 pub use crd::definition;
@@ -58,10 +60,10 @@ pub use validate::{is_fleet, validate, warnings};
 pub use workload::{adapt_template, takeover_warnings};
 
 use self::{
-    fleet_thread::FleetThread, lanes::Lanes, leader::Leader, starting::StartingSlots,
-    webhook::Webhook, worker_api::Registry,
+    fleet_thread::FleetThread, installation::Installation, lanes::Lanes, leader::Leader,
+    starting::StartingSlots, webhook::Webhook, worker_api::Registry,
 };
-use evenkeel_core::Time;
+use evenkeel_core::{Span, Time};
 use evenkeel_kube::{
     KubeCluster,
     shared::{SharedConnection, Term, objects::Objects},
@@ -83,8 +85,6 @@ const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long the webhook still answers at shutdown, until its Service no longer has this endpoint. A
 /// refused connection would abort `kubectl drain`.
 const WEBHOOK_LINGER: Duration = Duration::from_secs(5);
-/// How long the last operator of a deleted namespace may take to clean up.
-const CLEAN_UP_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Options of the operator.
 #[derive(Clone, Debug, Default)]
@@ -98,6 +98,8 @@ pub struct Options {
     pub pod: Option<String>,
     /// Whether every Fleet gets a budget that blocks all evictions. The webhook takes precedence.
     pub standing_budgets: bool,
+    /// How long the tasks of any worker may delay its eviction.
+    pub max_eviction_timeout: Option<Span>,
     /// The memory that the operator may use, in bytes. Defaults to the limit of its container.
     pub memory_limit: Option<u64>,
     /// Called with the namespace and the name of a Fleet that is gone, so that its metrics can be
@@ -136,7 +138,9 @@ struct Context {
     webhook: Option<Arc<Webhook>>,
     workloads: workload::Workloads,
     lanes: Lanes,
-    started_at: Instant,
+    installation: Arc<Installation>,
+    /// When the operator has started, also in milliseconds since the Unix epoch.
+    started_at: (Instant, Time),
 }
 
 impl Context {
@@ -146,15 +150,32 @@ impl Context {
         self.options.all_namespaces && namespace == self.namespace
     }
 
-    /// Returns the time for the operator's decisions about workers.
+    /// Returns the time for the operator's decisions about workers. It follows the wall clock, but
+    /// does not jump with it.
     fn now(&self) -> Time {
-        let elapsed = self.started_at.elapsed().as_millis();
-        Time(elapsed.try_into().unwrap_or(u64::MAX))
+        let elapsed = self.started_at.0.elapsed().as_millis();
+        (self.started_at.1).after(Span(elapsed.try_into().unwrap_or(u64::MAX)))
+    }
+
+    /// Returns the URL at which a Fleet's workers report.
+    fn url_of(&self, (namespace, name): &resource::Key) -> Option<String> {
+        let url = self.options.url.as_ref()?;
+        Some(format!("{url}/fleets/{namespace}/{name}"))
     }
 }
 
-/// Removes the finalizers and the disruption budgets of the Fleets in the namespace of `cluster`, or
-/// in all namespaces, after their operator was uninstalled.
+/// Returns the milliseconds since the Unix epoch.
+fn wall_time() -> Time {
+    Time(
+        jiff::Timestamp::now()
+            .as_millisecond()
+            .try_into()
+            .unwrap_or(0),
+    )
+}
+
+/// Deletes the disruption budgets of the Fleets in the namespace of `cluster`, or in all namespaces,
+/// and lets their pods go with their Fleets. That is needed after an uninstall without the chart.
 ///
 /// # Errors
 /// Fails if a request does.
@@ -190,8 +211,11 @@ pub async fn run(
     let setup = async {
         fleets::check_access(&objects, scope.as_deref()).await?;
         let token_key = token_key::load(&objects, &namespace).await?;
+        let installation = Arc::new(Installation::find(&objects, scope.as_deref()).await);
         let webhook = match &webhook_listener {
-            Some(listener) => Some(Arc::new(Webhook::new(cluster.clone(), listener).await?)),
+            Some(listener) => Some(Arc::new(
+                Webhook::new(cluster.clone(), listener, installation.clone()).await?,
+            )),
             None => None,
         };
         let cluster = cluster.clone();
@@ -200,9 +224,9 @@ pub async fn run(
             .spawn(async move { cluster.reconnect().await });
         let requests = requests.await.map_err(|error| error.to_string())?;
         let requests = requests.map_err(|error| error.to_string())?;
-        Ok::<_, String>((token_key, webhook, requests))
+        Ok::<_, String>((token_key, installation, webhook, requests))
     };
-    let (token_key, webhook, requests) = tokio::select! {
+    let (token_key, installation, webhook, requests) = tokio::select! {
         result = setup => result.map_err(OperatorError::Setup)?,
         () = &mut stop => return Ok(()),
     };
@@ -225,7 +249,8 @@ pub async fn run(
         webhook: webhook.clone(),
         workloads: workload::Workloads::new(),
         lanes: Lanes::new(&requests),
-        started_at: Instant::now(),
+        installation,
+        started_at: (Instant::now(), wall_time()),
     });
     let server = listener.map(|listener| worker_api::serve(listener, context.registry.clone()));
     let server = server.map(|server| thread.runtime.spawn(server));
@@ -260,6 +285,7 @@ pub async fn run(
     let mut lead = Box::pin(lead);
     let result = tokio::select! {
         () = &mut lead => Err(OperatorError::LostLeadership),
+        () = context.installation.follow(&objects) => Ok(()),
         () = stop => Ok(()),
     };
     context.term.end();
@@ -272,8 +298,6 @@ pub async fn run(
     }
     let _ = timeout(FLUSH_TIMEOUT, connection.flush_writes()).await;
     leader.release().await;
-    let clean_up = clean_up::after_last_operator(&objects, &context.namespace, scope.as_deref());
-    let _ = timeout(CLEAN_UP_TIMEOUT, clean_up).await;
     if let Some(server) = webhook_server {
         if result.is_ok() {
             sleep(WEBHOOK_LINGER).await;

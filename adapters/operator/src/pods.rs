@@ -1,9 +1,8 @@
 //! Requests for the pods of one Fleet, apart from those that the controller decides on.
 
 use super::{Context, events::Events, resource::Key};
-use evenkeel_core::ExecutorId;
+use evenkeel_core::{ExecutorId, operator::Written};
 use evenkeel_kube::{KubeCluster, shared::objects::ObjectError};
-use serde::de::IgnoredAny;
 use serde_json::Value;
 use std::sync::Arc;
 
@@ -16,20 +15,13 @@ pub(super) struct Pods {
     pub events: Events,
 }
 
-/// The result of a patch.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Patched {
-    Done,
-    /// The pod has changed or is gone.
-    Outdated,
-    /// The server has refused it, as it will do again.
-    Refused,
-    Failed,
-}
-
-impl Patched {
-    pub fn is_error(self) -> bool {
-        matches!(self, Self::Refused | Self::Failed)
+/// Converts the result of a request for the state machine.
+pub(super) fn written<T>(result: Result<T, ObjectError>) -> Written {
+    match result {
+        Ok(_) => Written::Done,
+        Err(error) if matches!(error.code, Some(404 | 409)) => Written::Outdated,
+        Err(error) if error.is_refusal() => Written::Refused(error.message),
+        Err(error) => Written::Failed(error.message),
     }
 }
 
@@ -47,37 +39,33 @@ impl Pods {
         objects.get(&self.path(id)).await
     }
 
-    /// Sends a patch, unless the operator's term has ended. Reports a failure as an Event.
-    pub async fn patch(&self, id: ExecutorId, patch: &Value) -> Patched {
+    /// Sends a strategic merge patch of a pod or its `subresource`, unless the operator's term has
+    /// ended. Reports a failure as an Event.
+    pub async fn patch(
+        &self,
+        id: ExecutorId,
+        subresource: &str,
+        patch: &Value,
+    ) -> Result<Value, ObjectError> {
         let objects = self.context.lanes.pods.turn(&self.fleet.0).await;
         if !self.context.term.is_active() {
-            return Patched::Failed;
+            return Err(ObjectError {
+                code: None,
+                reason: String::new(),
+                message: "this operator no longer leads".to_owned(),
+            });
         }
-        self.classify(id, objects.patch(&self.path(id), patch).await)
-    }
-
-    /// Like [`patch`](Self::patch), for a strategic merge patch of the pod's status.
-    pub async fn patch_status(&self, id: ExecutorId, patch: &Value) -> Patched {
-        let objects = self.context.lanes.pods.turn(&self.fleet.0).await;
-        if !self.context.term.is_active() {
-            return Patched::Failed;
+        let result = objects
+            .patch_strategically(&(self.path(id) + subresource), patch)
+            .await;
+        if let Some(error) = result
+            .as_ref()
+            .err()
+            .filter(|it| !matches!(it.code, Some(404 | 409)))
+        {
+            let note = format!("cannot update pod {}: {error}", self.name(id));
+            self.events.warn_rarely("PodUpdateFailed", &note);
         }
-        let path = format!("{}/status", self.path(id));
-        self.classify(id, objects.patch_strategically(&path, patch).await)
-    }
-
-    fn classify(&self, id: ExecutorId, result: Result<IgnoredAny, ObjectError>) -> Patched {
-        match result {
-            Ok(_) => Patched::Done,
-            Err(error) if matches!(error.code, Some(404 | 409)) => Patched::Outdated,
-            Err(error) => {
-                let note = format!("cannot update pod {}: {error}", self.name(id));
-                self.events.warn_rarely("PodUpdateFailed", &note);
-                match error.is_refusal() {
-                    true => Patched::Refused,
-                    false => Patched::Failed,
-                }
-            }
-        }
+        result
     }
 }

@@ -5,6 +5,8 @@
 
 use super::status::Status;
 use evenkeel_api::pod::OwnerReference;
+use evenkeel_core::operator::Existence;
+use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use kube::{CustomResource, Resource, ResourceExt, core::NamespaceResourceScope};
 use serde::{Deserialize, Serialize};
@@ -58,9 +60,11 @@ pub(super) struct FleetSpec(pub Box<RawValue>);
 /// A Fleet's namespace and name.
 pub(super) type Key = (String, String);
 
-/// The finalizer that keeps a deleted Fleet until its workers have drained.
+/// The finalizer with which version 0.3 kept a deleted Fleet until its workers had drained.
 pub(super) const FINALIZER: &str = "evenkeel.dev/drain-workers";
 
+/// The finalizer of `kubectl delete --cascade=orphan`.
+const ORPHAN: &str = "orphan";
 /// Maximum number of a Fleet's labels that its objects get.
 const MAX_LABELS: usize = 64;
 
@@ -74,14 +78,23 @@ pub(super) fn path((namespace, name): &Key) -> String {
     format!("{}/{name}", collection(Some(namespace)))
 }
 
-/// Returns whether a Fleet is the owner.
-pub(super) fn is_fleet_reference(owner: &OwnerReference) -> bool {
-    owner.kind == FleetResource::kind(&()) && owner.api_version == FleetResource::api_version(&())
-}
-
 impl FleetResource {
     pub fn is_deleted(&self) -> bool {
         self.metadata.deletion_timestamp.is_some()
+    }
+
+    /// Returns this Fleet as one that has been deleted.
+    pub fn into_deleted(mut self) -> Self {
+        (self.metadata.deletion_timestamp).get_or_insert(Time(Timestamp::UNIX_EPOCH));
+        self
+    }
+
+    pub fn existence(&self) -> Existence {
+        match self.is_deleted() {
+            false => Existence::Present(self.metadata.uid.as_deref().unwrap_or_default().into()),
+            true if self.finalizers().iter().any(|it| it == ORPHAN) => Existence::Orphaned,
+            true => Existence::Deleted,
+        }
     }
 
     pub fn has_finalizer(&self) -> bool {
@@ -97,13 +110,13 @@ impl FleetResource {
     }
 
     /// Returns `spec.replicas`, without building the rest of the spec in memory. A deleted Fleet
-    /// wants no workers.
+    /// wants no workers, unless it orphans them.
     pub fn replicas(&self) -> Option<i64> {
         #[derive(Deserialize)]
         struct Scale {
             replicas: Option<i64>,
         }
-        if self.is_deleted() {
+        if self.existence() == Existence::Deleted {
             return Some(0);
         }
         serde_json::from_str::<Scale>(self.spec.0.get())

@@ -3,28 +3,29 @@
 use super::{
     Context,
     budget::Update,
-    controller::{Controller, Round},
-    dry_run,
-    history::{History, Workers},
+    drains::disruption_budget,
+    dry_run, finalizer,
+    history::History,
     publisher::Publisher,
+    record,
+    running::RunningFleet,
     settings::{GROUP, Spec},
     status::is_synced,
     workload::{self, Workload},
 };
-use evenkeel_core::{input::Shutdown, operator::probes};
+use evenkeel_core::{
+    input::Shutdown,
+    operator::{Existence, Workers},
+};
 use evenkeel_driver::reported::Report;
 use evenkeel_runtime::Handle;
 use futures::FutureExt;
 use std::{panic::AssertUnwindSafe, sync::Arc, time::Duration};
 use tokio::{
     sync::watch,
-    time::{Instant, MissedTickBehavior, interval, interval_at, sleep, sleep_until, timeout},
+    time::{Instant, sleep, sleep_until, timeout},
 };
 
-/// The interval of the periodic work for each worker, such as its probe.
-const POLL_INTERVAL: Duration = Duration::from_millis(probes::INTERVAL.0);
-/// The interval of the probes of a worker that has just started.
-const STARTUP_PROBE_INTERVAL: Duration = Duration::from_secs(1);
 /// Minimum interval between status writes.
 const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 /// Delay before a failed status write is retried, or a failed controller is restarted.
@@ -38,7 +39,7 @@ const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a stopping controller may take to release its Lease.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Runs a Fleet until the sender of `updates` is dropped.
+/// Runs a Fleet until it is deleted and its workers are gone, or the sender of `updates` is dropped.
 pub(super) async fn run(context: Arc<Context>, updates: watch::Receiver<Arc<Update>>) {
     let (namespace, name) = updates.borrow().fleet.key();
     if let Some(webhook) = &context.webhook
@@ -58,8 +59,12 @@ pub(super) async fn run(context: Arc<Context>, updates: watch::Receiver<Arc<Upda
     }
     restart_after_panics(|| async {
         let mut runner = Runner::new(context.clone(), updates.clone());
-        while runner.updates.has_changed().is_ok() {
+        while runner.updates.has_changed().is_ok() && !runner.is_finished {
             runner.run_latest().await;
+        }
+        while runner.is_finished && runner.updates.has_changed().is_ok() && !runner.clean_up().await
+        {
+            sleep(RETRY_DELAY).await;
         }
     })
     .await;
@@ -86,6 +91,8 @@ struct Runner {
     error: Option<String>,
     /// Whether the latest spec was dropped for its size.
     is_refused: bool,
+    /// Whether the Fleet is deleted, and has no workers that this operator can drain.
+    is_finished: bool,
 }
 
 impl Runner {
@@ -102,6 +109,7 @@ impl Runner {
             generation: 0,
             error: None,
             is_refused: false,
+            is_finished: false,
         }
     }
 
@@ -116,9 +124,11 @@ impl Runner {
         let update = self.updates.borrow_and_update().clone();
         self.publisher.observe(&update.fleet);
         let started = Box::pin(self.start(&update)).await;
+        self.is_finished = started.is_err() && update.fleet.is_deleted();
         drop(update);
         let mut controller = match started {
             Ok(controller) => Box::new(controller),
+            Err(_) if self.is_finished => return,
             Err(error) => {
                 drop(slot);
                 self.error = Some(error);
@@ -138,9 +148,7 @@ impl Runner {
         let _ = timeout(START_TIMEOUT, wait_until_started(&handle)).await;
         Box::pin(self.supervise(&mut controller)).await;
         self.publisher.flush().await;
-        if self.updates.has_changed().is_err() {
-            controller.drains.finish().await;
-        }
+        controller.machine.stop();
         let _ = handle.shutdown(Shutdown::Leave);
         if let Ok(Err(error)) = timeout(STOP_TIMEOUT, controller.fleet.finished()).await {
             tracing::error!(target: "evenkeel::operator::runner", "{error}");
@@ -148,7 +156,34 @@ impl Runner {
         }
     }
 
-    async fn start(&mut self, update: &Update) -> Result<Controller, String> {
+    /// Removes the objects of a deleted Fleet. Returns `false` if that must be retried.
+    async fn clean_up(&self) -> bool {
+        let (context, update) = (&self.context, self.updates.borrow().clone());
+        let (fleet, key) = (&update.fleet, update.fleet.key());
+        if context.is_forbidden_namespace(&key.0) {
+            return true;
+        }
+        if !context.term.is_active() {
+            return false;
+        }
+        let objects = context.lanes.budgets.turn(&key.0).await;
+        let results = [
+            disruption_budget::delete(&objects, &key).await,
+            record::delete(context, &key, fleet.existence() == Existence::Orphaned).await,
+            match fleet.has_finalizer() {
+                true => finalizer::remove(&objects, &key).await,
+                false => Ok(()),
+            },
+        ];
+        let mut errors = results.into_iter().filter_map(Result::err);
+        let error = errors.find(|it| !it.is_refusal() && !matches!(it.code, Some(404 | 409)));
+        if let Some(error) = &error {
+            tracing::warn!(target: "evenkeel::operator::runner", "cannot remove the objects of the deleted Fleet: {error}");
+        }
+        error.is_none()
+    }
+
+    async fn start(&mut self, update: &Update) -> Result<RunningFleet, String> {
         let (context, fleet) = (self.context.clone(), &update.fleet);
         self.generation = fleet.generation();
         if context.is_forbidden_namespace(&fleet.key().0) {
@@ -158,7 +193,7 @@ impl Runner {
             self.history = History::of(&self.publisher.stored);
         }
         let spec = self.resolve(update, None).await?;
-        Controller::start(&context, fleet, spec, &self.publisher).await
+        RunningFleet::start(&context, fleet, spec, &self.publisher).await
     }
 
     /// Returns the spec to run: the latest one if it is valid, and otherwise the last valid one with
@@ -166,7 +201,7 @@ impl Runner {
     async fn resolve(
         &mut self,
         update: &Update,
-        controller: Option<&Controller>,
+        controller: Option<&RunningFleet>,
     ) -> Result<Spec, String> {
         let fleet = &update.fleet;
         self.is_refused = update.refusal.is_some();
@@ -185,15 +220,16 @@ impl Runner {
     async fn accept(
         &mut self,
         Update { fleet, refusal }: &Update,
-        controller: Option<&Controller>,
+        controller: Option<&RunningFleet>,
     ) -> Result<Spec, String> {
+        if fleet.is_deleted() {
+            return (self.history.last_valid(fleet))
+                .ok_or_else(|| "the Fleet is deleted".to_owned());
+        }
         refusal.clone().map_or(Ok(()), Err)?;
         let raw = serde_json::from_str(fleet.spec.0.get());
         let raw = raw.map_err(|error| format!("spec: {error}"))?;
-        let mut raw = (self.workload.resolve(raw, || self.history.template())).await?;
-        if let Some(fields) = raw.as_object_mut().filter(|_| fleet.is_deleted()) {
-            fields.insert("replicas".to_owned(), fleet.replicas().into());
-        }
+        let raw = (self.workload.resolve(raw, || self.history.template())).await?;
         let spec = Spec::parse(&fleet.metadata, &raw)?;
         let stored = &self.publisher.stored;
         let mut workers = match stored.replicas {
@@ -214,74 +250,55 @@ impl Runner {
     }
 
     /// Serves a controller until its Fleet is gone, it has failed, or an edit needs a restart.
-    async fn supervise(&mut self, controller: &mut Controller) {
+    async fn supervise(&mut self, controller: &mut RunningFleet) {
         let handle = controller.handle().clone();
         let mut status = handle.status();
-        let mut polls = interval_at(Instant::now() + POLL_INTERVAL, POLL_INTERVAL);
-        polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut startup_probes = interval(STARTUP_PROBE_INTERVAL);
-        startup_probes.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        controller.poll(Round::All).await;
-        let mut needs_poll = false;
+        let machine = controller.machine.clone();
         let (mut is_stale, mut next_write) = (true, Instant::now());
+        let mut is_deleted = false;
         loop {
             let is_writing = self.publisher.is_writing();
             tokio::select! {
                 changed = self.updates.changed() => {
                     let update = self.updates.borrow_and_update().clone();
                     let is_foreign_status = self.publisher.observe(&update.fleet);
-                    controller.set_labels(&update.fleet);
                     // A refused spec is admitted without an edit once there is room for it.
                     let is_edit = update.fleet.generation() != self.generation
-                        || self.is_refused && update.refusal.is_none();
+                        || self.is_refused && update.refusal.is_none()
+                        || std::mem::replace(&mut is_deleted, update.fleet.is_deleted()) != is_deleted;
                     if changed.is_err() || is_edit && !self.apply(&update, controller).await {
                         return;
                     }
-                    if is_edit {
-                        polls.reset_immediately();
-                    } else if !is_foreign_status {
+                    controller.on_fleet(&update.fleet);
+                    if !is_edit && !is_foreign_status {
                         continue;
                     }
                 }
-                () = self.workload.changed() => {
+                () = self.workload.changed(), if !is_deleted => {
                     let update = self.updates.borrow().clone();
-                    let is_deleted = self.updates.has_changed().is_err();
-                    if is_deleted || !self.apply(&update, controller).await {
+                    if self.updates.has_changed().is_err() || !self.apply(&update, controller).await {
                         return;
                     }
-                    polls.reset_immediately();
                 }
                 report = controller.fleet.next() => match report {
-                    Some(Report::Event(event)) => needs_poll |= controller.on_event(&event),
+                    Some(Report::Event(event)) => controller.on_event(&event),
                     Some(Report::Warning(warning)) => tracing::warn!(target: "evenkeel::operator::runner", "{warning}"),
                     None => return,
                 },
                 Ok(()) = status.changed(), if !is_stale => {}
-                probed = controller.prober.next() => {
-                    // The status says whether chosen workers still take tasks.
-                    let is_chosen = probed.is_chosen();
-                    controller.finish_probe(probed).await;
-                    if !is_chosen {
-                        continue;
+                // This also refreshes the parts of the status that change without notification: the
+                // number of busy workers, and the cluster's explanations.
+                () = machine.has_changed.notified() => {
+                    self.is_finished = machine.read(|state| state.is_finished);
+                    if self.is_finished {
+                        return;
                     }
-                }
-                _ = startup_probes.tick(), if controller.awaits_first_answers() => {
-                    controller.probe_new_workers().await;
-                    continue;
-                }
-                is_due = controller.drains.changed() => needs_poll |= is_due,
-                () = sleep_until(controller.next_extra_poll), if needs_poll => {
-                    needs_poll = false;
-                    controller.poll(Round::Chosen).await;
                 }
                 is_written = self.publisher.flush(), if is_writing => {
                     let delay = if is_written { STATUS_INTERVAL } else { RETRY_DELAY };
                     (is_stale, next_write) = (is_stale || !is_written, Instant::now() + delay);
                     continue;
                 }
-                // This also refreshes the parts of the status that change without notification: the
-                // number of busy workers, and the cluster's explanations.
-                _ = polls.tick() => controller.poll(Round::All).await,
                 () = sleep_until(next_write), if is_stale && !is_writing => {
                     status.mark_unchanged();
                     is_stale = !self.publish(Some(controller)).await;
@@ -295,7 +312,7 @@ impl Runner {
     }
 
     /// Applies an edit, or records why it is invalid. Returns `false` if the controller must restart.
-    async fn apply(&mut self, update: &Update, controller: &mut Controller) -> bool {
+    async fn apply(&mut self, update: &Update, controller: &mut RunningFleet) -> bool {
         let Ok(spec) = self.resolve(update, Some(controller)).await else {
             return true;
         };
@@ -310,14 +327,18 @@ impl Runner {
     }
 
     /// Starts to update the status. Returns `false` if that must be retried.
-    async fn publish(&mut self, controller: Option<&mut Controller>) -> bool {
+    async fn publish(&mut self, controller: Option<&mut RunningFleet>) -> bool {
         let (mut observation, mut capacity) = (None, None);
         if let Some(controller) = controller {
-            let is_deleted = self.updates.borrow().fleet.is_deleted();
-            let observation = observation.insert(controller.observe(is_deleted).await);
-            // A deleted Fleet takes over no more pods of its Deployment.
-            capacity = workload::capacity(observation, controller.waits_for_reports())
-                .filter(|_| !self.updates.borrow().fleet.is_deleted());
+            let Some(observed) = controller.observe().await else {
+                return true;
+            };
+            // A deleted Fleet has no status, and takes over no more pods of its Deployment.
+            if self.updates.borrow().fleet.is_deleted() {
+                return true;
+            }
+            let observation = observation.insert(observed);
+            capacity = workload::capacity(observation, controller.waits_for_reports());
             let fleet = &observation.fleet;
             let group = fleet.groups.get(GROUP).filter(|_| is_synced(fleet));
             let is_rolled_out =

@@ -3,10 +3,13 @@
 //! Only the keys in [`ALLOWED`] are copied. A Fleet therefore cannot choose its cluster, namespace,
 //! owner or lease, even if the server stores fields that the schema does not have.
 
-use super::{credentials::Identity, probe::Probe, workload::PAUSED};
+use super::{
+    Context, credentials::Identity, drains::nodes, pods::Pods, probe::Probe, workload::PAUSED,
+};
 use evenkeel_core::{
     Span,
-    operator::sigterm::Declared,
+    observed::UrlId,
+    operator::{self, Method},
     service::{Amount, Service},
 };
 use evenkeel_driver::settings::Settings;
@@ -14,6 +17,7 @@ use evenkeel_file::{self as file, FileError, keys, keys::Key};
 use evenkeel_port::template::PodTemplate;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde_json::{Map, Value, json};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 /// The name of a Fleet's only group.
 pub const GROUP: &str = "workers";
@@ -104,6 +108,11 @@ pub(super) struct Spec {
     pub identity: Option<Identity>,
     pub survives_drains: bool,
     pub drains_on_sigterm: bool,
+    /// The state machine enforces these limits, because the controller's timers end with it.
+    busy_timeout: Option<Span>,
+    eviction_timeout: Option<Span>,
+    /// A spec as JSON that has only the settings with which the workers drain.
+    pub for_drains: String,
     /// The template that replaces lost outdated workers during a rollout.
     pub previous_template: Option<PodTemplate>,
 }
@@ -135,7 +144,7 @@ impl Spec {
                 "quota_retry": "2s",
                 "quota_retry_max": "30s",
                 "drain_timeout": "never",
-                // The leader's term guards each write, so a fleet's own Lease can outlast a backlog.
+                // An operator of another namespace waits this long. A shorter time costs more renewals.
                 "lease_duration": "60s",
                 "max_concurrent_creates": MAX_CONCURRENT_CREATES,
                 "relist_every": format!("{}s", 300 + spread),
@@ -156,13 +165,28 @@ impl Spec {
         let probe = Some(&spec["probe"]).filter(|probe| !probe.is_null());
         let identity = serde_json::from_value(spec["workerIdentity"].clone());
         let parsed = file::parse_with_keys(&file.to_string(), "", None);
-        let (file, keys) = parsed.map_err(|error| describe(&error))?;
+        let (mut file, keys) = parsed.map_err(|error| describe(&error))?;
+        let workers = file
+            .config
+            .groups
+            .get_mut(GROUP)
+            .and_then(|it| it.self_reporting.as_mut());
+        let busy_timeout = workers.and_then(|it| it.busy_timeout.take());
+        let pod = json!({"restartPolicy": spec["template"]["spec"]["restartPolicy"].as_str().unwrap_or("Always"),
+            "containers": [{"name": "none", "image": "none"}]});
+        let mut for_drains = json!({"template": {"spec": pod}});
+        for key in ["busyTimeout", "evictionTimeout", "surviveDrains"] {
+            for_drains[key] = spec[key].clone();
+        }
         let mut spec = Self {
             settings: Settings::new(file, keys, |_| true),
             probe: (probe.map(|it| Probe::parse(it, &spec["template"]))).transpose()?,
             identity: identity.map_err(|error| format!("spec.workerIdentity: {error}"))?,
             survives_drains: spec["surviveDrains"] == true,
             drains_on_sigterm: parse_drain_by(spec)?,
+            busy_timeout,
+            eviction_timeout: parse_eviction_timeout(&spec["evictionTimeout"])?,
+            for_drains: for_drains.to_string(),
             previous_template: None,
         };
         spec.change_service(|unset| *unset = service);
@@ -189,10 +213,34 @@ impl Spec {
         self.settings.file.groups[GROUP].desired().template
     }
 
-    pub fn sigterm(&self) -> Declared {
-        Declared {
+    pub fn method(&self, context: &Context) -> Method {
+        match context.webhook {
+            Some(_) => Method::Webhook,
+            None if context.options.standing_budgets || self.survives_drains => {
+                Method::StandingBudget
+            }
+            None => Method::None,
+        }
+    }
+
+    /// Returns the input of the Fleet's state machine.
+    pub fn for_operator(&self, Pods { context, fleet, .. }: &Pods) -> operator::Spec {
+        let (file, hasher) = (
+            &self.settings.file,
+            BuildHasherDefault::<DefaultHasher>::new(),
+        );
+        operator::Spec {
             template: self.template(),
+            previous_template: self.previous_template.as_ref().map(PodTemplate::hash),
+            probe: (self.probe.as_ref()).map(|probe| hasher.hash_one(json!(probe).to_string())),
             drains_on_sigterm: self.drains_on_sigterm,
+            busy_timeout: self.busy_timeout,
+            eviction_timeout: self.eviction_timeout,
+            max_eviction_timeout: context.options.max_eviction_timeout,
+            method: self.method(context),
+            ignores_marks: nodes::ignores_marks(file.groups[GROUP].template.value()),
+            protects_busy: file.config.shrinking.protect_busy,
+            url: context.url_of(fleet).as_deref().map(UrlId::of),
         }
     }
 
@@ -222,6 +270,14 @@ impl Setting {
             Some("maxSurge" | "maxUnavailable")
         )
     }
+}
+
+fn parse_eviction_timeout(value: &Value) -> Result<Option<Span>, String> {
+    if value.is_null() || value == "never" {
+        return Ok(None);
+    }
+    let parsed = file::Duration::parse(value.as_str().unwrap_or_default());
+    (parsed.map(|it| Some(it.0))).map_err(|error| format!("spec.evictionTimeout: {error}"))
 }
 
 /// Returns whether SIGTERM is the drain request.
@@ -409,8 +465,9 @@ mod tests {
             let mut spec = json!({});
             let example = file::from_yaml(setting.key.example, "").expect("YAML");
             set(&mut spec, &setting.in_spec, example);
-            let config = parse(spec).expect(setting.key.path).settings.file.config;
-            assert_ne!(config, plain.settings.file.config, "{}", setting.key.path);
+            let effect = |spec: &Spec| (spec.settings.file.config.clone(), spec.busy_timeout);
+            let spec = parse(spec).expect(setting.key.path);
+            assert_ne!(effect(&spec), effect(&plain), "{}", setting.key.path);
         }
     }
 
@@ -464,6 +521,7 @@ mod tests {
                 "spec.roll.maxDraining: ",
             ),
             (json!({"drainBy": "sigterm"}), "spec.drainBy: "),
+            (json!({"evictionTimeout": "soon"}), "spec.evictionTimeout: "),
             (
                 json!({"drainBy": "SIGTERM", "probe": {"port": 80, "drain": {"path": "/"}}}),
                 "spec.drainBy: ",

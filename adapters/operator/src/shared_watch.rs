@@ -35,11 +35,18 @@ pub(super) enum State<T> {
 pub(super) struct SharedWatch<T> {
     state: watch::Sender<State<T>>,
     is_needed: Notify,
+    /// The field selector, which may be empty.
+    fields: &'static str,
 }
 
 impl<T: Clone + PartialEq> SharedWatch<T> {
     pub fn new() -> Self {
+        Self::with_fields("")
+    }
+
+    pub fn with_fields(fields: &'static str) -> Self {
         Self {
+            fields,
             state: watch::Sender::new(State::Unknown),
             is_needed: Notify::new(),
         }
@@ -68,7 +75,9 @@ impl<T: Clone + PartialEq> SharedWatch<T> {
     where
         K: Resource + Clone + Debug + DeserializeOwned + Send + 'static,
     {
-        let config = Config::default().timeout(WATCH_TIMEOUT_S);
+        let config = Config::default()
+            .timeout(WATCH_TIMEOUT_S)
+            .fields(self.fields);
         // `Init` precedes every attempt to list, so it would reset the backoff each time.
         let events = watcher(api.clone(), config.page_size(PAGE_SIZE));
         let events = events.try_filter(|event| ready(!matches!(event, Event::Init)));

@@ -1,9 +1,6 @@
 //! Computes a Fleet's `status`. The conditions follow kstatus, which Helm and Flux use.
 
 use super::{
-    crash_loop,
-    drains::{DrainStatus, NO_WEBHOOK, NOT_PERMITTED},
-    old_release::OldRelease,
     probe::{Probe, Samples},
     settings::{GROUP, pascal_case},
     wording::for_fleet,
@@ -13,7 +10,7 @@ use evenkeel_api::labels;
 use evenkeel_core::{
     Time,
     observed::RecordedState,
-    operator::sigterm::Sigterm,
+    operator::{Conditions, Habit, Memory, NO_WEBHOOK, NOT_PERMITTED, TAKES_TASKS},
     plan::{Class, Reason, Unmet},
 };
 use evenkeel_runtime::{
@@ -51,6 +48,8 @@ pub(super) struct Status {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     sigterm_templates: Vec<String>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    reporting_habits: BTreeMap<String, Habit>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     sampled_metrics: BTreeMap<String, Vec<String>>,
     /// Whether the pods are annotated so that node autoscalers may evict them.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -77,51 +76,24 @@ pub(super) struct Condition {
     last_transition_time: String,
 }
 
-/// How the operator learns whether the workers of each template are busy. If the status loses this,
-/// the labels of their pods still protect busy workers.
+/// How the operator learns whether the workers of each template are busy.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Sources {
-    /// The hashes of the templates whose workers report.
-    pub reporting: BTreeSet<u64>,
+    pub memory: Memory,
     /// The probe of each template, by its hash.
-    pub probed: BTreeMap<u64, Probe>,
+    pub probes: BTreeMap<u64, Probe>,
     pub samples: Samples,
 }
 
-impl Sources {
-    /// Returns whether a worker of this template has reported, or is probed.
-    pub fn covers(&self, template: u64) -> bool {
-        self.reporting.contains(&template) || self.probed.contains_key(&template)
-    }
-}
-
-/// What a running fleet contributes to the status.
-#[allow(clippy::struct_excessive_bools, reason = "the facts are independent")]
+/// A running fleet's contribution to the status.
 pub(super) struct Observation {
     pub fleet: FleetStatus,
     pub sources: Sources,
-    pub sigterm: Sigterm,
-    /// The number of terminating workers that finish their tasks after SIGTERM.
-    pub terminating: u64,
-    pub old_release: OldRelease,
-    /// A pod with the current template that is in a crash loop.
-    pub crashing_pod: Option<String>,
+    pub conditions: Conditions,
     /// Whether the spec has a probe.
     pub has_probe: bool,
-    /// Why the latest probe of some worker has failed.
-    pub probe_error: Option<String>,
-    /// Whether a worker with the current template has reported or responded to a probe.
-    pub has_reported: bool,
-    /// Whether a worker with any template has done so, and is not draining.
-    pub has_any_reported: bool,
-    /// A pod whose reports were recently refused, and why.
-    pub refused: Option<(String, &'static str)>,
     /// The server's message, if it has refused the latest write of the Fleet's Lease.
     pub lease_error: Option<String>,
-    pub drains: DrainStatus,
-    pub allows_evictions: bool,
-    /// Whether the Fleet is deleted, and stays only until its workers have drained.
-    pub is_deleted: bool,
 }
 
 /// The overall state of a Fleet.
@@ -146,12 +118,17 @@ fn scale_selector(fleet: &str) -> String {
 fn draining(observation: &Observation) -> u64 {
     let mut reasons = observation.fleet.groups[GROUP].reasons.iter();
     let draining = reasons.find(|view| view.reason == Reason::WaitingForTasks);
-    draining.map_or(0, |view| view.executors) + observation.terminating
+    draining.map_or(0, |view| view.executors) + observation.conditions.terminating
 }
 
 fn parse_hashes(hashes: &[String]) -> BTreeSet<u64> {
     let hashes = hashes.iter();
     hashes.filter_map(|it| labels::template_hash(it)).collect()
+}
+
+fn parse_keys<T: Clone>(values: &BTreeMap<String, T>) -> BTreeMap<u64, T> {
+    let parse = |(hash, value): (&String, &T)| Some((labels::template_hash(hash)?, value.clone()));
+    values.iter().filter_map(parse).collect()
 }
 
 fn format_hashes(hashes: &BTreeSet<u64>) -> Vec<String> {
@@ -171,19 +148,52 @@ pub(super) fn is_synced(fleet: &FleetStatus) -> bool {
 
 impl Status {
     pub fn sources(&self) -> Sources {
-        let (probed, samples) = (self.probed_templates.iter(), self.sampled_metrics.iter());
+        let (probes, samples) = (
+            parse_keys(&self.probed_templates),
+            self.sampled_metrics.iter(),
+        );
         let samples = samples.map(|(series, hashes)| (series.clone(), parse_hashes(hashes)));
         Sources {
-            reporting: parse_hashes(&self.reporting_templates),
+            memory: Memory {
+                reporting: parse_hashes(&self.reporting_templates),
+                probed: probes.keys().copied().collect(),
+                sigterm: parse_hashes(&self.sigterm_templates),
+                habits: parse_keys(&self.reporting_habits),
+                allows_evictions: self.allows_evictions,
+            },
             samples: Samples(samples.collect()),
-            probed: probed
-                .filter_map(|(hash, probe)| Some((labels::template_hash(hash)?, probe.clone())))
-                .collect(),
+            probes,
         }
     }
 
-    pub fn sigterm(&self) -> Sigterm {
-        Sigterm::new(parse_hashes(&self.sigterm_templates))
+    pub fn set_sources(
+        &mut self,
+        Sources {
+            memory,
+            probes,
+            samples,
+        }: &Sources,
+    ) {
+        let key = |hash: &u64| labels::template_value(*hash);
+        self.reporting_templates = format_hashes(&memory.reporting);
+        self.sigterm_templates = format_hashes(&memory.sigterm);
+        self.reporting_habits = memory
+            .habits
+            .iter()
+            .map(|(hash, it)| (key(hash), *it))
+            .collect();
+        self.allows_evictions = memory.allows_evictions;
+        self.sampled_metrics = (samples.0.iter())
+            .map(|(series, hashes)| (series.clone(), format_hashes(hashes)))
+            .collect();
+        self.probed_templates = (probes.iter())
+            .map(|(hash, probe)| (key(hash), probe.clone().without_credentials()))
+            .collect();
+    }
+
+    /// Returns whether the workers of any template report.
+    pub fn expects_reports(&self) -> bool {
+        !self.reporting_templates.is_empty()
     }
 
     /// Returns whether an operator has found this generation of the spec valid.
@@ -208,11 +218,6 @@ impl Status {
         let mut conditions = self.conditions.iter();
         let protection = conditions.find(|it| it.r#type == DRAIN_PROTECTION);
         protection.is_some_and(|it| ![NOT_PERMITTED, NO_WEBHOOK].contains(&&*it.reason))
-    }
-
-    /// Returns whether any worker runs or drains.
-    pub fn has_workers(&self) -> bool {
-        self.replicas > 0 || self.draining_replicas > 0
     }
 
     /// Returns whether there are workers, and all of them are ready.
@@ -313,16 +318,11 @@ impl Status {
             (None, Some(observation)) => {
                 let error = observation.lease_error.as_ref();
                 let error = error.map(|it| format!("cannot write the Fleet's Lease: {it}"));
-                // A crash is the cause of the probe's error.
-                let crash = observation
-                    .crashing_pod
-                    .as_deref()
-                    .map(crash_loop::describe);
                 let was_ready =
                     self.observed_generation == generation && self.condition(READY).is_some();
                 match (
                     assess(observation, was_ready),
-                    error.or(crash).or(observation.probe_error.clone()),
+                    error.or(observation.conditions.error.clone()),
                 ) {
                     ((phase, reason, message), Some(error)) if phase != Phase::Ready => {
                         (phase, reason, format!("{error}; {message}"))
@@ -349,11 +349,17 @@ impl Status {
         let Some(observation) = observation else {
             return next;
         };
-        for (kind, is_true, reason, message) in drain_conditions(&observation) {
-            set(kind, is_true, reason, &message);
+        let conditions = &observation.conditions;
+        for (kind, condition) in [
+            (DRAIN_PROTECTION, &conditions.drain_protection),
+            (DELAYING_DRAIN, &conditions.delaying_drain),
+        ] {
+            if let Some((is_true, reason, message)) = condition {
+                set(kind, *is_true, reason, message);
+            }
         }
         if is_synced(&observation.fleet) {
-            let (is_true, reason, message) = reporting(&observation);
+            let (is_true, reason, message) = conditions.reporting.clone();
             // Without workers, nothing shows whether they would respond to the probe.
             let has_no_workers = observation.fleet.groups[GROUP].current == 0;
             let is_kept = has_no_workers && self.condition(REPORTING).is_some();
@@ -363,9 +369,8 @@ impl Status {
             }
             next.set_counts(&observation);
         }
-        next.sigterm_templates = format_hashes(&observation.sigterm.templates);
-        next.allows_evictions = observation.allows_evictions;
-        if observation.drains == DrainStatus::Off {
+        next.set_sources(&observation.sources);
+        if conditions.drain_protection.is_some() && conditions.delaying_drain.is_none() {
             next.conditions.retain(|it| it.r#type != DELAYING_DRAIN);
         }
         next.details = without_times(observation.fleet);
@@ -391,61 +396,7 @@ impl Status {
         self.updated_replicas = self.replicas.saturating_sub(group.outdated);
         self.busy_replicas = group.busy;
         self.draining_replicas = draining(observation);
-        let sources = &observation.sources;
-        self.reporting_templates = format_hashes(&sources.reporting);
-        self.sampled_metrics = (sources.samples.0.iter())
-            .map(|(series, hashes)| (series.clone(), format_hashes(hashes)))
-            .collect();
-        let probed = sources.probed.clone().into_iter();
-        self.probed_templates = probed
-            .map(|(hash, probe)| (labels::template_value(hash), probe.without_credentials()))
-            .collect();
     }
-}
-
-const NO_REPORTS: &str = "no worker with the current template has reported or responded to a \
-    probe; without a probe, such workers are removed as in a Deployment";
-
-/// Returns the status, the reason and the message of the condition `Reporting`.
-fn reporting(observation: &Observation) -> (bool, &'static str, String) {
-    if let Some((pod, cause)) = &observation.refused {
-        let message = format!("reports for pod {pod} are refused, because {cause}");
-        return (false, "ReportsRefused", message);
-    }
-    match (observation.has_reported, observation.probe_error.clone()) {
-        (true, error) => (true, "WorkersReport", error.unwrap_or_default()),
-        (false, Some(error)) => (false, "ProbeFailed", error),
-        (false, None) => (false, "NoReports", NO_REPORTS.to_owned()),
-    }
-}
-
-/// Returns the type, the status, the reason and the message of each condition about drains.
-fn drain_conditions(observation: &Observation) -> Vec<(&'static str, bool, &'static str, String)> {
-    let (problem, delay) = match observation.drains.clone() {
-        DrainStatus::On { problem, delay } => (problem, delay),
-        DrainStatus::Off => {
-            let message = "the operator runs without its webhook, so an eviction interrupts a task";
-            return vec![(DRAIN_PROTECTION, false, NO_WEBHOOK, message.to_owned())];
-        }
-        DrainStatus::Unknown => return Vec::new(),
-    };
-    let has_workers = observation.fleet.groups.values().any(|it| it.current > 0);
-    let is_silent = has_workers && !observation.has_reported;
-    let protection = match problem.or(is_silent.then(|| ("NoReports", NO_REPORTS.to_owned()))) {
-        Some((reason, message)) => (DRAIN_PROTECTION, false, reason, message),
-        None => (DRAIN_PROTECTION, true, "Protected", String::new()),
-    };
-    let delaying = match delay {
-        Some(pods) => {
-            let parts: Vec<_> = [pods]
-                .into_iter()
-                .chain(observation.probe_error.clone())
-                .collect();
-            (DELAYING_DRAIN, true, "WorkersOnNode", parts.join("; "))
-        }
-        None => (DELAYING_DRAIN, false, "NoDrain", String::new()),
-    };
-    vec![protection, delaying]
 }
 
 /// Returns the phase of a running fleet, with a reason and a message.
@@ -454,18 +405,20 @@ fn assess(observation: &Observation, was_ready: bool) -> (Phase, String, String)
     let Some(group) = fleet.groups.get(GROUP) else {
         return (Phase::Reconciling, "Starting".to_owned(), String::new());
     };
-    if observation.is_deleted {
-        let message = "the Fleet is deleted once its workers have finished their tasks";
-        return (
-            Phase::Reconciling,
-            "Deleting".to_owned(),
-            message.to_owned(),
-        );
-    }
     // Draining workers may stay for hours, so they must not hold up a deployment.
     if is_synced(fleet) && group.ready >= group.desired && group.outdated == 0 {
-        if let Some((reason, message)) = observation.old_release.describe(was_ready) {
-            return (Phase::Reconciling, reason.to_owned(), message);
+        if let Some(message) = observation.conditions.old_release.clone() {
+            return (Phase::Reconciling, TAKES_TASKS.to_owned(), message);
+        }
+        // A restarted operator does not doubt a complete rollout before it has probed the workers.
+        if let Some(pod) = observation
+            .conditions
+            .unconfirmed_pod
+            .as_ref()
+            .filter(|_| !was_ready)
+        {
+            let message = format!("waiting for the outdated pod {pod} to stop taking tasks");
+            return (Phase::Reconciling, "RollingOut".to_owned(), message);
         }
         let (ready, desired) = (group.ready, group.desired);
         let mut message = format!("{ready} of {desired} workers are ready");
@@ -522,8 +475,14 @@ mod tests {
     fn sources() -> Sources {
         let probe = Probe::parse(&serde_json::json!({"port": 80, "path": "/"}), &Value::Null);
         Sources {
-            reporting: BTreeSet::from([7]),
-            probed: BTreeMap::from([(8, probe.expect("valid"))]),
+            memory: Memory {
+                reporting: [7].into(),
+                probed: [8].into(),
+                sigterm: [8].into(),
+                habits: [(7, Habit::Steady)].into(),
+                allows_evictions: true,
+            },
+            probes: BTreeMap::from([(8, probe.expect("valid"))]),
             samples: Samples([("80/ tasks".to_owned(), [8].into())].into()),
         }
     }
@@ -541,19 +500,9 @@ mod tests {
         Some(Observation {
             fleet,
             sources: sources(),
-            sigterm: Sigterm::new([8].into()),
-            terminating: 0,
-            old_release: OldRelease::default(),
-            crashing_pod: None,
+            conditions: Conditions::default(),
             has_probe: true,
-            probe_error: None,
-            has_reported: true,
-            has_any_reported: true,
-            refused: None,
             lease_error: None,
-            drains: DrainStatus::Off,
-            allows_evictions: false,
-            is_deleted: false,
         })
     }
 
@@ -587,23 +536,14 @@ mod tests {
             (2, Intake::Unknown, "RollingOut"),
         ] {
             let mut observation = observe([2, 2, 0], None).expect("an observation");
-            observation.old_release.pods = vec![("old".to_owned(), intake)];
+            let conditions = &mut observation.conditions;
+            conditions.unconfirmed_pod = (intake == Intake::Unknown).then(|| "old".into());
+            conditions.old_release = (intake == Intake::Continues).then(String::new);
             status = status.next(("a", generation), Some(observation), None, "t");
             let condition = status.condition(READY).or(status.unmet_condition(READY));
             assert_eq!(condition.expect("a condition").reason, reason);
             assert_eq!(status.condition(READY).is_some(), reason == "Available");
         }
-    }
-
-    #[test]
-    fn crash_loop_is_named_instead_of_the_probe_error_that_it_causes() {
-        let mut observation = observe([2, 2, 2], None).expect("an observation");
-        observation.crashing_pod = Some("new".to_owned());
-        observation.probe_error = Some("connection refused".to_owned());
-        let status = Status::default().next(("a", 1), Some(observation), None, "t");
-        let message = &status.unmet_condition(READY).expect("not ready").message;
-        assert!(message.contains("pod new has exited"), "{message}");
-        assert!(!message.contains("refused"), "{message}");
     }
 
     #[test]
@@ -621,7 +561,6 @@ mod tests {
         for status in [restarted, invalid] {
             assert_eq!(status.replicas, 2);
             assert_eq!(status.sources(), sources());
-            assert_eq!(status.sigterm().templates, [8].into());
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The operator's listener. It serves the work reports of many fleets, each under its own path, and
 //! none of the other routes of the control API, which can start arbitrary pods.
 
+use super::pod_env;
 use async_trait::async_trait;
 use axum::{
     Router,
@@ -11,9 +12,9 @@ use axum::{
     routing::{get, post},
 };
 use evenkeel_core::{
-    ExecutorId,
-    observed::{Load, Reporter, Source},
-    work::WorkState,
+    ExecutorId, Snapshot,
+    observed::{Load, Reporter, Source, WorkReport},
+    work::{WorkReply, WorkState},
 };
 use evenkeel_http::{
     Certificate, connections::LimitedListener, peer::Peer, problem::Problem, slots::Client,
@@ -89,6 +90,9 @@ pub(crate) trait ReportHooks: Send + Sync {
         token: &[u8],
         peer: Option<IpAddr>,
     ) -> Verdict;
+
+    /// Passes on a report that the controller has answered.
+    fn on_report(&self, snapshot: &Snapshot, report: WorkReport, reply: WorkReply);
 
     /// Records on the pod that `reporter` or its worker has reported, if the reply has to wait for
     /// that.
@@ -282,15 +286,6 @@ struct Origin {
 }
 
 impl Origin {
-    /// Returns whether the report comes from a copy of the worker's pod, as `kubectl debug` makes. A
-    /// webhook that reorders variables can keep the kubelet from filling in the pod's name.
-    fn is_copy(&self) -> bool {
-        let pod = self.pod.as_ref().filter(|pod| !pod.starts_with('$'));
-        let id = self.id.parse::<ExecutorId>().ok();
-        pod.zip(id)
-            .is_some_and(|(pod, id)| **pod != *id.pod_name(&self.name))
-    }
-
     fn source(&self, headers: &HeaderMap) -> Source {
         let name = headers.get(NAME_HEADER).filter(|name| !name.is_empty());
         let name = name.map(|name| String::from_utf8_lossy(name.as_bytes()));
@@ -320,8 +315,8 @@ async fn report(
     headers: HeaderMap,
 ) -> Result<&'static str, Problem> {
     peer.slot.mark_requested();
-    // No Fleet removes a copy, so it may work, and its reports say nothing about the original.
-    if origin.is_copy() {
+    let pod = pod_env::parse_origin(origin.pod.as_deref().unwrap_or_default());
+    if (origin.id.parse()).is_ok_and(|id| pod.is_copy((&origin.namespace, &origin.name), id)) {
         return Ok("continue");
     }
     let key = (origin.namespace.clone(), origin.name.clone());
@@ -344,7 +339,18 @@ async fn report(
     let report = work::parse_query(executor, uri.query().unwrap_or_default())?;
     let report = report.with_source(origin.source(&headers));
     let (handle, report) = (&endpoint.handle, report.with_load(load(&headers)?));
+    let snapshot = handle.snapshot().await?;
+    if pod.is_namesake(&snapshot, executor) {
+        return Ok("wait");
+    }
     let reply = work::reply(handle, report).await?;
+    let decision = match reply {
+        "continue" => WorkReply::Continue,
+        "stop" => WorkReply::Stop,
+        _ => WorkReply::Wait,
+    };
+    endpoint.hooks.on_report(&snapshot, report, decision);
+    drop(snapshot);
     // A slow write must not keep the other workers from reporting.
     drop(permit);
     let reporter = report.source.reporter();
@@ -377,6 +383,8 @@ mod tests {
         async fn verify(&self, _: &Handle, _: ExecutorId, _: &[u8], _: Option<IpAddr>) -> Verdict {
             Verdict::NoSuchWorker
         }
+
+        fn on_report(&self, _: &Snapshot, _: WorkReport, _: WorkReply) {}
 
         async fn record(&self, _: &Handle, _: ExecutorId, _: Option<Reporter>) -> Recorded {
             Recorded::No

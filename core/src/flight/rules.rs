@@ -159,6 +159,16 @@ impl Config {
         self.rules_version >= 5
     }
 
+    /// SERVICE: a worker took no task without the reply `continue`.
+    pub(crate) fn expects_unasked_tasks(&self) -> bool {
+        self.rules_version >= 5
+    }
+
+    /// SERVICE: `busy_timeout` limited only the drains of scale-ins and rollouts.
+    pub(crate) fn limits_every_service_drain(&self) -> bool {
+        self.rules_version >= 5
+    }
+
     /// GROW-4: all writes were retried at once while the server was unreachable, and every renewal
     /// of the lease ended the waits for that server.
     pub(crate) fn probes_unreachable_server(&self) -> bool {

@@ -13,7 +13,7 @@ pub use outcome::{Denial, Error, Outcome, Refusal};
 pub use pod::{Conditions, Listing, PodView, WatchEnd, WatchEvent};
 pub use report::{ClusterMetric, Load, Report, Source, WorkReport, ZoneId};
 pub use worker::{Gate, RecordedState, Stopped, WorkerView};
-pub use worker_pod::{ContainerId, ContainerRun, Reporter, WorkerPod};
+pub use worker_pod::{ContainerId, ContainerRun, Reporter, UrlId, WorkerPod};
 
 use crate::{
     input::{DesiredChange, EngineReport, LeaseResult},

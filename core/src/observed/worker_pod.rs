@@ -1,13 +1,18 @@
 //! SERVICE: the containers of a worker's pod, and the programs in them that report.
 
-use crate::types::Name;
+use crate::types::{Name, Time, Uid};
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, fmt, str::FromStr};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    str::FromStr,
+};
 
 /// The observed state of the programs in a pod of the operator.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
+#[allow(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub struct WorkerPod {
     /// The containers and the init containers that have a status.
     pub containers: Vec<ContainerRun>,
@@ -27,6 +32,44 @@ pub struct WorkerPod {
     /// The [run](Self::run) in which the worker has last had a sample of its probe's metric.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sampled_run: Option<u32>,
+    /// When the worker's drain began, in milliseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub draining_since: Option<Time>,
+    /// When the pod was first evicted, on the same clock.
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub evicted_at: Option<Time>,
+    /// The address to which the worker reports.
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub url: Option<UrlId>,
+    /// The name of the Secret with the worker's token.
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub token_secret: Option<Name>,
+    /// The UIDs of the owners that are the Fleet or its Lease.
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub owners: BTreeSet<Uid>,
+    /// Whether the pod has another owner, which may be its controller, or waits in a queue on its own.
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub refuses_controller: bool,
+}
+
+/// Identifies the host and the path of a URL by a hash. Its text form is stored in an annotation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct UrlId(pub u64);
+
+impl UrlId {
+    /// Returns the id of a URL. An operator serves both of its schemes, on different ports.
+    #[must_use]
+    pub fn of(url: &str) -> Self {
+        let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
+        let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
+        let host = authority
+            .rsplit_once(':')
+            .filter(|(_, port)| !port.contains(']'));
+        Self(fnv(&format!(
+            "{}/{path}",
+            host.map_or(authority, |it| it.0)
+        )))
+    }
 }
 
 impl WorkerPod {

@@ -1,13 +1,49 @@
 //! MOVE: decides what the request to evict a worker does.
 //!
-//! The decision needs only the pod and its disruption budgets, so a standby operator can make it. It
+//! The decision needs only objects that the API server has, so a standby operator can make it. It
 //! never admits the eviction of a live pod as it is, because its worker could take a task before the
 //! API server deletes it.
 
 use crate::{
     input::Phase,
     observed::{PodView, RecordedState},
+    types::{Span, Time},
 };
+
+/// For how long an eviction counts toward its Fleet's pace.
+const PACE_PERIOD: Span = Span::seconds(60);
+/// The pace is this fraction of a Fleet's workers, and at least one.
+const PACE_DIVISOR: u64 = 4;
+
+/// The circumstances of an eviction.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Request<'a> {
+    /// The time, in milliseconds since the Unix epoch.
+    pub now: Time,
+    /// Whether the request must change nothing.
+    pub is_dry_run: bool,
+    /// The users' budgets that select the pod. They apply as they do in the API server.
+    pub budgets: &'a [Budget],
+    /// Whether the pod's node is known to stay, because nothing has marked it for a drain.
+    pub node_stays: bool,
+    /// The Fleet's `replicas`.
+    pub replicas: u64,
+    /// When each of the Fleet's evicted pods that still exist was evicted.
+    pub evictions: &'a [Time],
+    /// Whether the Fleet's workers report. One that has not may then have taken a task while no
+    /// operator answered.
+    pub expects_reports: bool,
+}
+
+impl Request<'_> {
+    /// A client that counts only admitted evictions tries the next pod after each refusal, and would
+    /// stop all workers.
+    fn exceeds_pace(&self) -> bool {
+        let is_recent = |at: &&Time| self.now < at.after(PACE_PERIOD);
+        let recent = self.evictions.iter().filter(is_recent).count() as u64;
+        self.node_stays && recent >= (self.replicas / PACE_DIVISOR).max(1)
+    }
+}
 
 /// The status of a user's `PodDisruptionBudget` that selects the pod.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -31,6 +67,8 @@ pub enum Decision {
     Wait,
     /// Refuse the eviction, because the pod's budget forbids it or the pod has several budgets.
     Forbid,
+    /// Refuse the eviction, because too many of the Fleet's workers have just been evicted.
+    Postpone,
     /// Remove the worker.
     Remove {
         /// Whether to reserve a disruption in the budget first, provided that it has not changed.
@@ -50,9 +88,9 @@ pub enum Removal {
     Drain,
 }
 
-/// Decides on the eviction of a worker's `pod`. The `budgets` apply as they do in the API server.
+/// Decides on the eviction of a worker's `pod`.
 #[must_use]
-pub fn decide(pod: &PodView, budgets: &[Budget], is_dry_run: bool) -> Decision {
+pub fn decide(pod: &PodView, request: &Request<'_>) -> Decision {
     let remove = |reserves, removal| Decision::Remove { reserves, removal };
     if pod.deleting.is_some() || matches!(pod.phase, Phase::Succeeded | Phase::Failed) {
         return Decision::Admit;
@@ -61,14 +99,15 @@ pub fn decide(pod: &PodView, budgets: &[Budget], is_dry_run: bool) -> Decision {
         return Decision::Wait;
     }
     let removal = match pod.worker.recorded {
-        _ if is_dry_run => return Decision::Admit,
+        _ if request.is_dry_run => return Decision::Admit,
         _ if pod.phase == Phase::Pending => return remove(false, Removal::Delete),
         // The worker is leaving anyway, so its eviction disrupts nothing.
         RecordedState::Draining => return remove(false, Removal::Drain),
-        RecordedState::Silent => Removal::Delete,
+        RecordedState::Silent if !request.expects_reports => Removal::Delete,
+        _ if request.exceeds_pace() => return Decision::Postpone,
         _ => Removal::Drain,
     };
-    match budgets {
+    match request.budgets {
         [] => remove(false, removal),
         [budget] if budget.is_reserved || budget.allows_unready && !pod.ready => {
             remove(false, removal)

@@ -2,7 +2,7 @@
 
 use crate::{
     ExecutorState, Snapshot,
-    observed::{Source, Stopped, WorkReport},
+    observed::{RecordedState, Source, Stopped, WorkReport},
     plan::Class,
     types::{ExecutorId, Name, Span, Time, Uid},
     work::WorkState,
@@ -13,6 +13,8 @@ use std::collections::{BTreeMap, VecDeque};
 const MAX_IN_FLIGHT: usize = 256;
 /// How often each worker is probed.
 pub const INTERVAL: Span = Span::seconds(5);
+/// How long the status says that a round of probes was late.
+const BEHIND_LIFETIME: Span = Span::seconds(30);
 /// How long probes must have failed before that shows that a worker has no task.
 const FAILURE_PERIOD: Span = Span::seconds(30);
 
@@ -38,6 +40,7 @@ impl Target {
 
 /// A probe to send.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[allow(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub struct Request {
     /// The worker.
     pub executor: ExecutorId,
@@ -45,8 +48,17 @@ pub struct Request {
     pub target: Target,
     /// Whether to send the drain request.
     pub drain: Drain,
-    /// Whether to use the spec's probe instead of the template's. Each failure switches between them.
+    /// The hash of the worker's template.
+    pub template: u64,
+    /// Whether the spec's probe may stand in for the template's. It may not for a pod from before
+    /// there was a probe.
+    pub may_use_latest: bool,
+    /// Whether to prefer the spec's probe, which may have a fix. Each failure switches between them.
     pub tries_latest: bool,
+    /// The [run](crate::observed::WorkerPod::run) of the worker's container.
+    pub run: u32,
+    /// Whether that run has had a sample of the probe's metric.
+    pub had_sample: bool,
     /// When the worker has responded, if its answer may have waited since.
     pub answered_at: Option<Time>,
     /// Whether any server in the pod has responded before.
@@ -144,6 +156,8 @@ pub struct Probes {
     /// The workers whose probes wait for others to finish.
     queue: VecDeque<ExecutorId>,
     in_flight: usize,
+    /// When a worker has last missed a round.
+    behind_at: Option<Time>,
 }
 
 impl Probes {
@@ -165,7 +179,17 @@ impl Probes {
                 self.queue.push_back(id);
             }
         }
-        self.resume(snapshot)
+        let requests = self.resume(snapshot);
+        if self.is_behind(now) {
+            self.behind_at = Some(now);
+        }
+        requests
+    }
+
+    /// Returns whether a worker has recently missed a round.
+    #[must_use]
+    pub fn was_behind(&self, now: Time) -> bool {
+        (self.behind_at).is_some_and(|at| now < at.after(BEHIND_LIFETIME))
     }
 
     /// Starts as many of the waiting probes as may be in flight.
@@ -192,10 +216,15 @@ impl Probes {
             true => Drain::Accepted,
             false => Drain::Due,
         };
+        let pod = state.worker_pod();
         Some(Request {
             executor,
             target,
             drain,
+            template: state.template(),
+            may_use_latest: state.worker().recorded != RecordedState::Silent,
+            run: pod.map_or(0, |it| it.run()),
+            had_sample: pod.is_some_and(|it| it.sampled_run == Some(it.run())),
             tries_latest: worker.tries_latest,
             answered_at: None,
             has_responded: worker.has_responded,

@@ -24,6 +24,12 @@ impl RecentTemplates {
         }
     }
 
+    /// Returns whether the last update has kept this template.
+    #[must_use]
+    pub fn contains(&self, template: u64) -> bool {
+        self.unused_since.contains_key(&template)
+    }
+
     /// Returns the hashes of the templates to remember, which include those `in_use`.
     pub fn update(&mut self, now: Time, in_use: impl IntoIterator<Item = u64>) -> BTreeSet<u64> {
         let in_use: BTreeSet<u64> = in_use.into_iter().collect();

@@ -4,7 +4,12 @@
 //! room takes one replica at a time. If another client raises the replicas after a step, the operator
 //! writes nothing more, so two controllers never fight.
 
+use super::Written;
+use crate::types::{Span, Time};
 use serde::{Deserialize, Serialize};
+
+/// Delay before a failed write is repeated.
+const RETRY_DELAY: Span = Span::seconds(10);
 
 /// The progress of a takeover, which the Fleet's status stores.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,5 +77,59 @@ impl Takeover {
             _ if is_due && stored == Some(self) => Step::Scale(wanted),
             _ => Step::Wait,
         }
+    }
+}
+
+/// The writes of one takeover.
+#[derive(Clone, Debug, Default)]
+pub struct Scaler {
+    is_writing: bool,
+    /// Why the latest write has failed, and when.
+    error: Option<(String, Time)>,
+}
+
+impl Scaler {
+    /// Advances `progress` for a Deployment with these `replicas`. `fleet` describes the Fleet's
+    /// workers, if they are known. Returns the step, and the replicas to write now, if any.
+    pub fn advance(
+        &mut self,
+        now: Time,
+        (progress, stored): (&mut Takeover, Option<Takeover>),
+        replicas: u64,
+        fleet: Option<Capacity>,
+    ) -> (Step, Option<u64>) {
+        if let Some(ready) = fleet.map(|it| it.ready).or((replicas == 0).then_some(0)) {
+            *progress = progress.observe(replicas, ready);
+        }
+        let stored = stored.filter(|_| fleet.is_some());
+        let step = progress.next(stored, replicas, fleet.unwrap_or_default());
+        let is_due = (self.error.as_ref()).is_none_or(|(_, at)| now >= at.after(RETRY_DELAY));
+        let write = match step {
+            Step::Scale(replicas) if is_due && !self.is_writing => Some(replicas),
+            _ => None,
+        };
+        self.is_writing |= write.is_some();
+        (step, write)
+    }
+
+    /// Handles the result of the write of `replicas`.
+    pub fn on_written(
+        &mut self,
+        now: Time,
+        progress: &mut Takeover,
+        replicas: u64,
+        result: &Written,
+    ) {
+        self.is_writing = false;
+        self.error = result.error().map(|error| (error.to_owned(), now));
+        if *result == Written::Done {
+            *progress = progress.scaled(replicas);
+        }
+    }
+
+    /// Returns why the latest write has failed, if it has.
+    #[must_use]
+    pub fn error(&self) -> Option<&str> {
+        self.error.as_ref().map(|(error, _)| &**error)
     }
 }

@@ -49,8 +49,7 @@ pub enum Format {
 enum Target {
     /// The controller on a Kubernetes cluster.
     Controller,
-    /// The operator's decisions about a Fleet.
-    Operator,
+
     /// The runtime on a back end.
     Backend,
 }

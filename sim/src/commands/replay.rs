@@ -5,7 +5,6 @@ use super::Target;
 use clap::ValueEnum as _;
 use evenkeel_sim::{
     case_file::{self, ExpectedViolation, ParseError},
-    operator,
     search::{Case, RunSummary},
     test_case::TestCase,
 };
@@ -50,7 +49,7 @@ fn replay(text: &str) -> Result<Replayed, ParseError> {
     let target = case_file::target(text)?;
     match Target::from_str(&target, false) {
         Ok(Target::Controller) => run::<TestCase>(text),
-        Ok(Target::Operator) => run::<operator::TestCase>(text),
+
         #[cfg(feature = "backend")]
         Ok(Target::Backend) => run::<evenkeel_sim::backend::Plan>(text),
         #[cfg(not(feature = "backend"))]

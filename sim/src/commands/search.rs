@@ -7,7 +7,6 @@ use super::{
 use evenkeel_sim::{
     coverage::{Coverage, Rule},
     generate::{Mix, Size},
-    operator,
     search::{Case, Failure, Progress, Search, SearchResult, shrink},
     test_case::Kind,
 };
@@ -26,7 +25,7 @@ Examples:
   evenkeel-sim search --seeds 0..10000
   evenkeel-sim search --seeds 0..1000 --size middle --faults crash,reply-lost
   evenkeel-sim search --faults list
-  evenkeel-sim search --target operator --faults evictions
+  evenkeel-sim search --faults fleets
 
 Exit status:
   0    no invariant was violated
@@ -49,9 +48,8 @@ pub struct Args {
     jobs: Option<usize>,
     /// Faults to inject: a comma-separated list of kinds, `swarm` for a random subset per seed,
     /// `scale-in` for the same with idle executors removed, `pool` for a pool and its clients,
-    /// `workers` for self-reporting workers, or `company` for the faults of a company's cluster.
-    /// `list` prints all kinds. The target `operator` takes
-    /// `swarm` or `evictions`, and `backend` takes `swarm` or `cloud`.
+    /// `workers` for self-reporting workers, `fleets` for operators and their Fleet, or `company` for
+    /// the faults of a company's cluster. `list` prints all kinds. The target `backend` takes `swarm` or `cloud`.
     #[arg(long, default_value = "swarm")]
     faults: String,
     /// Size of the controller's test cases: `small` (up to 8 executors, 10 minutes), `middle` (up to 50, 2
@@ -132,14 +130,6 @@ impl Args {
                 let mix = parse_mix(faults);
                 search.mix = mix.map_err(|error| invalid(&format!("--faults: {error}")))?;
                 self.search(&search, |progress| search.run(progress))
-            }
-            (Target::Operator, faults) => {
-                let generate = match faults {
-                    "swarm" => operator::TestCase::generate,
-                    "evictions" => operator::TestCase::with_evictions,
-                    _ => return Err(invalid("--faults: expected `swarm` or `evictions`")),
-                };
-                self.search(&search, |progress| search.run_cases(progress, generate))
             }
             #[cfg(feature = "backend")]
             (Target::Backend, faults) => {

@@ -45,6 +45,7 @@ fn add(rng: &mut Generator, case: &mut TestCase, kinds: &[Kind]) {
         restriction: true,
         // A new driver does not know that its predecessor had shut down for being idle.
         shutdown_limit: case.config.costs.max_idle.is_none() && rng.percent(50),
+        fleet: None,
     };
     let has = |kind| {
         case.happenings

@@ -243,6 +243,7 @@ fn node_fault(rng: &mut Generator, kind: Kind) -> Option<Event> {
             node: rng.below(16) as u32,
             back: long(rng),
         },
+        Kind::Fleets => Event::Fleet(crate::test_case::FleetFault::Descheduler),
         Kind::NodeDrain => Event::NodeDrain {
             node: rng.below(16) as u32,
             lasts: rng.span(100, 120_000),

@@ -4,6 +4,7 @@
 mod company;
 mod config;
 mod faults;
+mod fleets;
 mod pool;
 mod schedule;
 mod workers;
@@ -107,6 +108,9 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
     }
     if *mix == Mix::Workers {
         return workers::test_case(seed);
+    }
+    if matches!(mix, Mix::Only(kinds) if kinds.contains(&Kind::Fleets)) {
+        return fleets::test_case(seed);
     }
     if *mix == Mix::ScaleIn {
         let mut case = test_case(seed, size, &Mix::Swarm);
@@ -233,7 +237,7 @@ fn generate_kinds(rng: &mut Generator, mix: &Mix) -> Vec<Kind> {
             };
             let kinds = Kind::ALL
                 .iter()
-                .filter(|kind| !company::KINDS.contains(kind));
+                .filter(|kind| !company::KINDS.contains(kind) && **kind != Kind::Fleets);
             let kinds = kinds.filter(|kind| rng.percent(share_of(kind)));
             let mut kinds: Vec<Kind> = kinds.copied().collect();
             // Removing the lease destroys the state that the next process needs, so don't combine

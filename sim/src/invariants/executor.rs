@@ -5,7 +5,7 @@ use super::ground_truth::End;
 use evenkeel::core::{
     Group, Revision, Time, Uid,
     input::Phase,
-    observed::{PodView, Stopped},
+    observed::{PodView, RecordedState, Stopped},
     output::{Action, Cause, Why},
 };
 use serde::Serialize;
@@ -152,6 +152,9 @@ pub struct ExecutorRecord {
     /// Whether the engine released or killed the executor.
     #[serde(rename = "let_go")]
     pub released: bool,
+    /// Whether the pod belongs to a Fleet. W1 checks the end of its drain against its real tasks.
+    #[serde(skip)]
+    pub(super) has_operator: bool,
     /// Whether the engine reported the executor as idle.
     pub idle: bool,
     /// Whether the controller has decided to delete the executor.
@@ -261,6 +264,15 @@ impl ExecutorRecord {
         self.scheduled.update(view.node.is_some(), uncertain);
         let is_queued = view.conditions.queued;
         self.queued.update(is_queued, uncertain);
+        if let Some(pod) = &view.worker_pod {
+            // SERVICE: the pod records an eviction and an earlier operator's drain. A worker is also
+            // replaced if one of its containers has ended for good.
+            let has_lost_container = pod.has_stopped_container && view.worker.restarts.is_none();
+            self.released |= view.worker.evicted
+                || view.worker.recorded == RecordedState::Draining
+                || has_lost_container && view.phase == Phase::Running;
+            self.registered |= view.worker.recorded.has_reported() && view.phase == Phase::Running;
+        }
     }
 
     /// Records the revision of `view` if it shows that the pod's worker does not run.

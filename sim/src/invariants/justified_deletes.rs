@@ -401,6 +401,7 @@ fn is_still_draining(
         && !begins_shutdown
         && is_waiting
         && !record.drained
+        && !record.has_operator
         && !record.disrupted
         && !engine_requested
         && record.end.is_none()

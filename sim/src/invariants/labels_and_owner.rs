@@ -2,6 +2,7 @@
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::{api::labels, core::output::Action};
+use evenkeel_api::operator::is_fleet_owner;
 
 /// Checks invariant S9.
 #[derive(Clone, Debug, Default)]
@@ -49,6 +50,8 @@ impl Invariant for LabelsAndOwner {
         let owners: Vec<&str> = metadata
             .owner_references
             .iter()
+            // W7 checks the owners of a Fleet's pods.
+            .filter(|owner| !is_fleet_owner(owner, &ground_truth.fleet))
             .map(|owner| &*owner.uid)
             .filter(|uid| *uid != super::SECOND_OWNER)
             .collect();

@@ -95,7 +95,9 @@ fn check_release(
         if other.queued.possibly {
             return Ok(());
         }
-        ready += u64::from(other.pod_ready.possibly && is_registered(other));
+        // A Fleet's Ready pod may count without a report, as a Deployment's does.
+        ready +=
+            u64::from(other.pod_ready.possibly && (is_registered(other) || other.has_operator));
     }
     if ready < target.saturating_sub(max_unavailable) {
         return violated(format!(

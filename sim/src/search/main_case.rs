@@ -16,6 +16,7 @@ impl From<RunResult> for RunSummary {
             inputs: result.report.inputs,
             virtual_ms: result.report.virtual_ms,
             status: Some(result.report.status),
+            counts: result.report.situations,
             ..Self::default()
         }
     }

@@ -31,6 +31,8 @@ fn without_faults(case: &TestCase, result: &RunResult) -> Option<TestCase> {
     let is_permanent = |kind| matches!(kind, Kind::BrokenGroup);
     let not_comparable = result.violation.is_some()
         || case.ends_at.is_some()
+ // The outcome of an edit depends on whether the Fleet is deleted at that time.
+ || case.protections.fleet.is_some()
         // With cost limits, the final state depends on timing: the fleet may be suspended or out of
         // budget.
         || case.config.costs != Costs::default()

@@ -9,11 +9,11 @@ use crate::{
     invariants::{Checker, Violation},
     recorder::Recorder,
     simulation::{FleetSummary, Setup, Simulation},
-    test_case::{Event, GroupSpec, Happening, SpecChange, TEMPLATE_MEMORY, TestCase},
+    test_case::{Event, GroupSpec, Happening, RELEASES, SpecChange, TEMPLATE_MEMORY, TestCase},
 };
 use evenkeel::{
     PodTemplate,
-    api::quantity::Quantity,
+    api::{labels, quantity::Quantity},
     core::{
         Config, Group, Name, Span, Time,
         config::{IdlePolicy, Ramp, Shrink},
@@ -75,7 +75,10 @@ pub(super) fn play_with_coverage(case: &TestCase, coverage: &mut Option<Coverage
 }
 
 fn default_engine(case: &TestCase) -> Box<dyn Engine> {
-    engine::default_engine(case.engine, &case.config)
+    match case.protections.fleet {
+        Some(_) => Box::new(engine::NoEngine),
+        None => engine::default_engine(case.engine, &case.config),
+    }
 }
 
 fn run(
@@ -153,6 +156,10 @@ fn run(
 /// Returns how long the fleet may take to converge after healing, based on the sum of all waits
 /// that it may go through.
 fn convergence_timeout(case: &TestCase) -> Span {
+    // A Fleet's config has no long waits, and its tasks last at most two minutes.
+    if case.protections.fleet.is_some() {
+        return Span::seconds(1800);
+    }
     let config = &case.config;
     let millis = |span: Option<Span>| span.map_or(0, |span| span.0);
     let growing = &config.growing;
@@ -286,7 +293,8 @@ fn setup(case: &TestCase, fleet: Name) -> Setup {
     let mut specs = BTreeMap::new();
     let mut config = case.config.clone();
     for (group, spec) in &case.groups {
-        let newest_first: Vec<u32> = (0..VERSIONS).rev().collect();
+        let count = case.protections.fleet.map_or(VERSIONS, |_| RELEASES as u32);
+        let newest_first: Vec<u32> = (0..count).rev().collect();
         let mut hashes: Vec<u64> = newest_first
             .into_iter()
             .map(|version| {
@@ -337,6 +345,8 @@ fn setup(case: &TestCase, fleet: Name) -> Setup {
         protections: case.protections,
         world: WorldConfig {
             audit: 0,
+            scheduler: case.protections.fleet.is_none(),
+            kubelet: case.protections.fleet.is_none(),
             ..WorldConfig::default()
         }
         .with_fault_profile(profile),
@@ -356,6 +366,17 @@ fn template(version: u32, spec: &GroupSpec, case: &TestCase, spot: bool) -> PodT
     }
     let mut template =
         json!({"spec": {"containers": containers, "terminationGracePeriodSeconds": grace}});
+    if let Some(plan) = case.protections.fleet {
+        let containers = plan.containers().into_iter().map(|name| {
+            json!({"name": name, "image": "worker:1", "env": [{"name": "VERSION", "value": version.to_string()}]})
+        });
+        template["spec"]["containers"] = containers.collect();
+        // The grace period covers the longest task.
+        template["spec"]["terminationGracePeriodSeconds"] = 150.into();
+        if plan.names_main_container {
+            template["metadata"]["annotations"][labels::MAIN_CONTAINER_OVERRIDE] = "first".into();
+        }
+    }
     if spot {
         let not_on_demand =
             json!({"key": "kubernetes.io/hostname", "operator": "NotIn", "values": [ON_DEMAND]});

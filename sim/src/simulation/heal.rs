@@ -38,6 +38,9 @@ impl Simulation {
         self.observe(&Fact::Healed);
         self.heal_network();
         self.heal_world();
+        if self.fleet.is_some() {
+            self.heal_fleet();
+        }
         self.heal_processes();
         self.change_desired_state(DesiredChange {
             suspend: Some(false),
@@ -229,6 +232,7 @@ impl Simulation {
         if writes_in_flight
             || !self.controller().is_some_and(is_leader)
             || self.engine.waits_for().is_some()
+            || self.unconverged_fleet().is_some()
         {
             return false;
         }
@@ -259,7 +263,7 @@ impl Simulation {
     }
 
     fn check_converged(&mut self, stable_for: Span, is_quiet: bool) {
-        self.report_engine_violation(self.engine.waits_for());
+        self.report_engine_violation(self.engine.waits_for().or(self.unconverged_fleet()));
         let now = self.world.now();
         let Some(mut checker) = self.checker.take() else {
             return;

@@ -4,7 +4,9 @@
 //! `process` models a driver's process, and `steps` runs its state machine. `network` has the requests
 //! between it and the cluster, `watches` its lists and watches, and `protections` its other objects.
 //! `inject` applies the events of a test case, and `heal` ends the faults and waits for convergence.
+//! `fleet` adds the operator and the workers of a Fleet.
 
+mod fleet;
 mod heal;
 mod inject;
 mod network;
@@ -77,6 +79,7 @@ pub struct Simulation {
     owner: Option<OwnerReference>,
     owner_history: OwnerHistory,
     secret_history: SecretHistory,
+    fleet: Option<fleet::Fleet>,
     world: World,
     injector: Injector,
     /// The running controller processes. The engine is connected to the last one.
@@ -143,8 +146,9 @@ impl Simulation {
         coverage: Option<crate::coverage::Coverage>,
         recorder: Option<Recorder>,
     ) -> Self {
-        let world = World::new(setup.world.clone());
+        let mut world = World::new(setup.world.clone());
         let mut simulation = Self {
+            fleet: (setup.protections.fleet).map(|plan| fleet::Fleet::new(plan, &mut world)),
             owner: None,
             owner_history: OwnerHistory::default(),
             secret_history: SecretHistory::default(),
@@ -181,6 +185,9 @@ impl Simulation {
         };
         if simulation.setup.owner {
             simulation.new_owner();
+        }
+        if simulation.fleet.is_some() {
+            simulation.send_in_fleet(Span(0), fleet::Message::Tick);
         }
         simulation.start_process(false);
         simulation
@@ -486,6 +493,11 @@ impl Simulation {
             .find(|process| process.serial == serial)
     }
 
+    /// Counts a situation, so that a test can check that the runs reach it.
+    fn note(&mut self, situation: &'static str) {
+        *self.report.situations.entry(situation).or_default() += 1;
+    }
+
     fn violate(&mut self, invariant: &'static str, message: impl Into<String>) {
         if let Some(checker) = &mut self.checker {
             checker.report_violation(self.world.now(), invariant, message.into());
@@ -512,8 +524,11 @@ impl Simulation {
         }
         desired.suspended = change.suspend.unwrap_or(desired.suspended);
         desired.shutdown = desired.shutdown.max(change.shutdown);
-        if let Some(serial) = self.processes.last().map(|process| process.serial) {
-            self.handle(serial, Input::Desired(change));
+        // Every operator watches the Fleet.
+        let count = if self.fleet.is_some() { usize::MAX } else { 1 };
+        let processes = self.processes.iter().rev().take(count);
+        for serial in Vec::from_iter(processes.map(|process| process.serial)) {
+            self.handle(serial, Input::Desired(change.clone()));
         }
     }
 

@@ -1,7 +1,7 @@
 //! Simulates the requests and responses between a controller process and the API server, including
 //! their faults.
 
-use super::{Simulation, inject::CrashPoint, protections::OwnerCall};
+use super::{Simulation, fleet::Deleter, inject::CrashPoint, protections::OwnerCall};
 use crate::{
     invariants::Fact,
     test_case::{RequestFault, Verb},
@@ -92,6 +92,8 @@ pub(super) enum ScheduledEvent {
     Start { in_new_pod: bool },
     /// The timer of an injected fault expires.
     FaultTimer(super::inject::FaultTimer),
+    /// A message of a Fleet arrives.
+    Fleet(Box<super::fleet::Message>),
 }
 
 /// A write request on its way to the API server.
@@ -122,6 +124,7 @@ impl ScheduledEvent {
             | Self::EngineInput(_)
             | Self::Timer(_)
             | Self::Start { .. }
+            | Self::Fleet(_)
             | Self::FaultTimer(_) => true,
             Self::Lease {
                 process, request, ..
@@ -207,7 +210,7 @@ impl Simulation {
             Ok(())
         });
         let refuse = |refusal| Event::Written(id, Outcome::Refused(refusal));
-        let (request, action) = match (request, write) {
+        let (mut request, action) = match (request, write) {
             (Err(refusal), _) => return self.reply_with(process, refuse(refusal)),
             (_, Write::Action(write)) if at > write.not_after => {
                 return self.reply_with(process, refuse(Refusal::TooLate));
@@ -223,6 +226,9 @@ impl Simulation {
             }
             (Ok(request), _) => (request, None),
         };
+        if let (Request::Create { manifest, .. }, Some(_)) = (&mut request, &self.fleet) {
+            self.complete_pod(process, manifest);
+        }
         let (verb, subject) = match request {
             Request::Create { .. } => (Verb::Create, Some(Subject::Pods)),
             Request::CreateSecret { .. } => (Verb::Claim, Some(Subject::Secrets)),
@@ -378,6 +384,16 @@ impl Simulation {
             outcome,
             late: write.is_duplicate || write.timed_out,
         });
+        match (action, outcome) {
+            _ if self.fleet.is_none() => {}
+            (Action::Create { executor, .. }, Outcome::Done { uid: Some(uid), .. }) => {
+                self.on_pod_created(write.process, *executor, uid.clone());
+            }
+            (Action::Delete { executor, .. }, Outcome::Done { .. }) => {
+                self.check_delete(*executor, Deleter::Controller(write.process));
+            }
+            _ => {}
+        }
         if let (Action::Delete { executor, .. }, Outcome::Done { .. }) = (action, outcome) {
             self.call_engine(|engine, ctx| engine.deleted(*executor, rule, ctx));
         }
@@ -511,6 +527,7 @@ impl Simulation {
                 self.on_lease_response(process, response)
             }
             ScheduledEvent::Resume(process) => self.resume(process),
+            ScheduledEvent::Fleet(message) => self.deliver_in_fleet(*message),
             ScheduledEvent::Start { in_new_pod } => self.restart_process(in_new_pod),
             ScheduledEvent::FaultTimer(timer) => self.on_fault_timer(timer),
         }

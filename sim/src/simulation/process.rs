@@ -150,7 +150,10 @@ impl Simulation {
             wake: None,
             started: now,
             keeper: LeaseKeeper::new(
-                Identity::synthetic(&pod.name, serial),
+                match self.fleet {
+                    Some(_) => Identity::of_operator(&pod.name, serial),
+                    None => Identity::synthetic(&pod.name, serial),
+                },
                 self.setup.config.living.lease_duration,
             ),
             watches: BTreeMap::new(),
@@ -168,6 +171,9 @@ impl Simulation {
         }
         process.update_wake();
         self.processes.push(process);
+        if self.fleet.is_some() {
+            self.start_operator(serial);
+        }
         self.report.controllers += 1;
         if let Some(recorder) = &mut self.recorder {
             recorder.record_start(serial, now);
@@ -245,6 +251,9 @@ impl Simulation {
         let serial = process.serial;
         for watch in process.watches.values() {
             self.world.watch_close(watch.id);
+        }
+        if self.fleet.is_some() {
+            self.stop_operator(serial);
         }
         self.event_queue.retain(|_, event| event.outlives(serial));
         self.observe(&Fact::ProcessDied { process: serial });

@@ -161,6 +161,12 @@ impl Simulation {
     }
 
     fn interpret(&mut self, serial: u32, at: Time, output: Output) {
+        match &output {
+            _ if self.fleet.is_none() => {}
+            Output::Notice(notice) => self.on_operator_notice(serial, notice),
+            Output::Status(_) => self.on_operator_status(serial),
+            _ => {}
+        }
         match output {
             Output::List {
                 request,

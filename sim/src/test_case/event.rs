@@ -1,7 +1,7 @@
 //! The timed events of a test case. They are plain data, so that a test case can be saved, loaded
 //! and shrunk.
 
-use super::{kinds::Kind, termination::Termination};
+use super::{fleet::FleetFault, kinds::Kind, termination::Termination};
 use evenkeel::{
     core::{Group, Span, Time},
     fake::{Admission, Subject},
@@ -480,6 +480,8 @@ pub enum Event {
     TimerDeleted,
     /// The pods of the drivers that no longer run are deleted.
     OldDriverPodsDeleted,
+    /// A fault that only a Fleet has.
+    Fleet(FleetFault),
 }
 
 /// The ordinary crashes and pauses are no longer than this.
@@ -608,6 +610,7 @@ impl Event {
             Self::SlowCollector { .. } => Kind::SlowCollector,
             Self::ControlPlaneDown(_) => Kind::ControlPlaneDown,
             Self::TimerDeleted => Kind::TimerDeleted,
+            Self::Fleet(_) => Kind::Fleets,
             Self::OldDriverPodsDeleted => Kind::OldDriverPodsDeleted,
         })
     }

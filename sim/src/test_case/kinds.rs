@@ -229,6 +229,8 @@ kinds! {
     OldDriverPodsDeleted = "old-driver-pods-deleted",
     /// The driver is paused or gone for up to 20 minutes.
     LongAbsence = "long-absence",
+    /// Operators run a Fleet through drains, deletions, restores, uninstalls and other faults.
+    Fleets = "fleets",
 }
 
 impl fmt::Display for Kind {

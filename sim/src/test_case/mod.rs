@@ -2,6 +2,7 @@
 
 mod event;
 mod file;
+mod fleet;
 mod kinds;
 mod protections;
 mod termination;
@@ -11,6 +12,8 @@ pub use event::{
     EngineFault, Event, ExecutorReport, ForeignPod, Happening, PodFault, RequestFault, SpecChange,
     Verb,
 };
+pub use fleet::{FleetFault, FleetPlan, Quality, Workers};
+pub(crate) use fleet::{RELEASES, SIDECAR};
 pub use kinds::Kind;
 pub use protections::{DriverPlace, Protections};
 pub use termination::Termination;

@@ -1,5 +1,6 @@
 //! The parts of a fleet that protect its executors with other objects than pods.
 
+use super::FleetPlan;
 use serde::{Deserialize, Serialize};
 
 /// The protections of a test case. Without any, the fleet uses only pods, claims and its Lease.
@@ -19,6 +20,9 @@ pub struct Protections {
     pub restriction: bool,
     /// Whether a driver abandons a shutdown that takes too long, and is then restarted (LIVE-4).
     pub shutdown_limit: bool,
+    /// If present, the fleet is this Fleet, and each process is an operator.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fleet: Option<FleetPlan>,
 }
 
 /// Where a driver runs.

@@ -5,7 +5,7 @@
 mod runtime;
 mod scenarios;
 mod search;
-mod simulations;
+
 mod worlds;
 
 use clap::Parser;
@@ -73,10 +73,7 @@ fn run(args: &Args) -> Result<bool, String> {
                 while let Some((bug, finder)) = others.get(next.fetch_add(1, Ordering::Relaxed)) {
                     let missed = run_finder(bug, finder, || match *finder {
                         "scenarios" => scenarios::find(bug),
-                        finder => match finder.split_once('-') {
-                            Some(("operator", invariant)) => simulations::find(bug, invariant),
-                            _ => search.find(bug, finder),
-                        },
+                        finder => search.find(bug, finder),
                     });
                     missed_total.fetch_add(missed, Ordering::Relaxed);
                 }

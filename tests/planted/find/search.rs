@@ -12,7 +12,7 @@ use evenkeel_sim::{
     generate::{self, Mix, Size},
     invariants::Violation,
     search::{play, shrink},
-    test_case::TestCase,
+    test_case::{Kind, TestCase},
 };
 use std::{
     fs,
@@ -84,6 +84,7 @@ fn test_cases(bug: &Bug, count: u64) -> impl Iterator<Item = TestCase> {
     let mix = match (bug.spec.mix, &*bug.spec.rule) {
         (Some(bugs::Mix::ScaleIn), _) => Mix::ScaleIn,
         (Some(bugs::Mix::Company), _) => Mix::Company,
+        (Some(bugs::Mix::Fleets), _) => Mix::Only(vec![Kind::Fleets]),
         // Only its own fault mix has self-reporting workers.
         (None, "WORK" | "SERVICE" | "MOVE") => Mix::Workers,
         (None, "POOL") => Mix::Pool,

@@ -29,8 +29,7 @@ pub struct BugSpec {
     /// A description of the controller's faulty behavior.
     pub what: String,
     /// The tests that must detect the bug: `scenarios` (those that name the rule), `explore`, or
-    /// the invariant that the search is expected to find violated. The prefix `operator-`
-    /// selects that simulation instead, `runtime` is the search of the runtime, and
+    /// the invariant that the search is expected to find violated. `runtime` is the search of the runtime, and
     /// `kube` is that search on `KubeCluster`.
     pub found_by: Vec<String>,
     /// The kind of test case that the search generates, if ordinary ones rarely reveal the bug.
@@ -51,6 +50,8 @@ pub enum Mix {
     ScaleIn,
     /// The fleet has its protections, and meets the faults of a company's cluster.
     Company,
+    /// Operators run a Fleet.
+    Fleets,
 }
 
 /// The directory with the stored test case of each bug that the search finds, relative to the

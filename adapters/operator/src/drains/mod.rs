@@ -1,39 +1,33 @@
-//! Each Fleet's part of the protection from node drains (MOVE).
-//!
-//! With the [webhook](crate::webhook), that is a budget for the evicted pods. Without it, a standing
-//! budget can block all evictions, and the pods on nodes that are about to be drained get a label, so
-//! that the controller replaces them.
+//! Watches the nodes, the budgets and the webhook's health for the Fleets' state machines (MOVE).
 
 pub(crate) mod annotations;
 pub(crate) mod disruption_budget;
-mod nodes;
-mod protection;
+pub(crate) mod nodes;
 
 use self::{
     disruption_budget::Summary,
-    nodes::BareNode,
-    protection::{Method, Protection, Wanted},
+    nodes::{BareNode, NodeEvent},
 };
 use super::{
+    machine,
     pods::Pods,
-    settings::Spec,
     shared_watch::{SharedWatch, State},
-    status::Status,
     webhook::Health,
 };
-use evenkeel_core::Snapshot;
+use evenkeel_core::{
+    Name, Uid,
+    operator::{Listed, Mark, Method, Surroundings},
+};
 use evenkeel_kube::shared::objects::Objects;
 use kube::Api;
-use serde_json::Value;
-use tokio::{sync::watch::Receiver, task::JoinSet};
-use tracing::Instrument;
-
-pub(super) const NOT_PERMITTED: &str = "NotPermitted";
-pub(super) const NO_WEBHOOK: &str = "NoWebhook";
+use std::{collections::BTreeMap, future::pending, sync::Arc};
+use tokio::sync::watch::Receiver;
 
 /// The marked nodes and the budgets, for all Fleets.
 pub(super) struct Watches {
-    nodes: SharedWatch<()>,
+    nodes: SharedWatch<Mark>,
+    /// For each Event that announces the loss of a node, that node's name.
+    notices: SharedWatch<String>,
     budgets: SharedWatch<Summary>,
 }
 
@@ -41,6 +35,7 @@ impl Watches {
     pub fn new() -> Self {
         Self {
             nodes: SharedWatch::new(),
+            notices: SharedWatch::with_fields("involvedObject.kind=Node"),
             budgets: SharedWatch::new(),
         }
     }
@@ -52,130 +47,118 @@ impl Watches {
             Some(namespace) => Api::namespaced(client.clone(), namespace),
             None => Api::all(client.clone()),
         };
-        let marked = |node: BareNode| node.is_marked().then_some(());
+        // Clients write the Events about a node into this namespace.
+        let events = Api::namespaced(client.clone(), "default");
         tokio::join!(
-            self.nodes.run(Api::all(client), marked),
+            self.nodes
+                .run(Api::all(client), |node: BareNode| node.mark()),
+            self.notices.run(events, NodeEvent::doomed_node),
             self.budgets.run(budgets, |it| Some(Summary::of(it))),
         );
     }
 }
 
-/// The input for a Fleet's conditions about drains.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(super) enum DrainStatus {
-    /// The Fleet has neither the webhook nor a budget.
-    Off,
-    #[default]
-    Unknown,
-    On {
-        /// The reason and the message why drains don't work as they should.
-        problem: Option<(&'static str, String)>,
-        /// The pods that delay a drain, with what each waits for.
-        delay: Option<String>,
-    },
+struct Subscriptions {
+    nodes: Receiver<State<Mark>>,
+    notices: Receiver<State<String>>,
+    budgets: Receiver<State<Summary>>,
 }
 
-impl DrainStatus {
-    fn is_not_permitted(&self) -> bool {
-        matches!(
-            self,
-            Self::On {
-                problem: Some((NOT_PERMITTED, _)),
-                ..
-            }
-        )
-    }
-}
-
-/// Runs one Fleet's [`Protection`] in the background, one update at a time.
-pub(super) struct Drains {
+/// One Fleet's view of the shared watches.
+pub(super) struct Watcher {
     pods: Pods,
-    /// `None` during an update.
-    protection: Option<Box<Protection>>,
-    update: JoinSet<Box<Protection>>,
-    /// Whether another update was requested during the current one.
-    is_due: bool,
-    nodes: Option<Receiver<State<()>>>,
-    /// The webhook's health, if the latest update did not know it for this Fleet.
-    awaited_health: Option<Receiver<Health>>,
-    pub status: DrainStatus,
-    /// Whether the pods are annotated so that node autoscalers may evict them.
-    pub allows_evictions: bool,
+    /// `None` while the Fleet has no protection, because the operator may lack the permissions.
+    subscriptions: Option<Subscriptions>,
+    health: Option<Receiver<Health>>,
+    installation: Receiver<Option<Uid>>,
 }
 
-impl Drains {
-    /// `stored` shows what an earlier operator has left.
-    pub fn new(pods: Pods, owner: Value, stored: &Status) -> Self {
-        let protection = Protection::new(pods.clone(), owner, stored);
+impl Watcher {
+    pub fn new(pods: Pods) -> Self {
         Self {
+            health: pods
+                .context
+                .webhook
+                .as_ref()
+                .map(|it| it.health.subscribe()),
+            installation: pods.context.installation.uid.subscribe(),
+            subscriptions: None,
             pods,
-            status: protection.status.clone(),
-            protection: Some(Box::new(protection)),
-            update: JoinSet::new(),
-            is_due: false,
-            nodes: None,
-            awaited_health: None,
-            allows_evictions: stored.allows_evictions,
         }
     }
 
-    /// Starts an update of the budget and the labels, if the Fleet needs one.
-    pub fn start(&mut self, spec: &Spec, snapshot: &Snapshot) {
-        let wanted = Wanted::of(&self.pods.context, spec);
-        let subscribe = || self.pods.context.drains.nodes.subscribe();
-        let nodes = self.nodes.take();
-        self.nodes =
-            (wanted.method == Method::StandingBudget).then(|| nodes.unwrap_or_else(subscribe));
-        let webhook = self.pods.context.webhook.as_ref();
-        let health = webhook.map(|webhook| webhook.health.subscribe());
-        self.awaited_health = health.filter(|it| it.borrow().of(&self.pods.fleet).is_none());
-        let has_labels = || snapshot.executors().any(|(_, it)| it.worker().displaced);
-        let is_needed = wanted.method != Method::None
-            || self.status != DrainStatus::Off
-            || self.allows_evictions
-            || has_labels();
-        self.is_due = self.protection.is_none();
-        if let Some(mut protection) = self.protection.take_if(|_| is_needed) {
-            let snapshot = snapshot.clone();
-            let update = async move {
-                protection.update(wanted, &snapshot).await;
-                protection
-            };
-            self.update.spawn(update.in_current_span());
+    pub fn surroundings(&mut self, state: &machine::State) -> Surroundings {
+        let (pods, watches) = (&self.pods, &self.pods.context.drains);
+        let subscribe = || Subscriptions {
+            nodes: watches.nodes.subscribe(),
+            notices: watches.notices.subscribe(),
+            budgets: watches.budgets.subscribe(),
+        };
+        let is_needed = state.spec.method(&pods.context) != Method::None;
+        let subscriptions = self.subscriptions.take();
+        self.subscriptions = is_needed.then(|| subscriptions.unwrap_or_else(subscribe));
+        let mut surroundings = Surroundings {
+            webhook: self.health.as_mut().and_then(|health| {
+                let health = health.borrow_and_update();
+                Some(health.of(&pods.fleet)?.map_err(str::to_owned))
+            }),
+            installation: self.installation.borrow_and_update().clone(),
+            ..Surroundings::default()
+        };
+        if let Some(it) = &mut self.subscriptions {
+            let notices = it.notices.borrow_and_update();
+            surroundings.nodes = listed(&mut it.nodes, |nodes| {
+                let marks = nodes
+                    .iter()
+                    .map(|((_, name), mark)| (name.as_str().into(), *mark));
+                let mut marks: BTreeMap<Name, Mark> = marks.collect();
+                // An Event outlasts its node, whose name may be used again.
+                if let State::Known(notices) = &*notices {
+                    for node in notices.values() {
+                        (marks.entry(node.as_str().into())).and_modify(|it| *it = Mark::Doomed);
+                    }
+                }
+                Arc::new(marks)
+            });
+            surroundings.budgets = listed(&mut it.budgets, |budgets| {
+                disruption_budget::describe(budgets, pods, state)
+            });
         }
+        surroundings
     }
 
-    /// Waits until an update has finished, the marked nodes have changed, or the webhook's health is
-    /// known. Returns whether the next update is due. Cancellation-safe.
-    pub async fn changed(&mut self) -> bool {
-        let nodes = async { self.nodes.as_mut()?.changed().await.ok() };
+    /// Waits until the surroundings may have changed. A change of another budget does not count,
+    /// because it would wake every Fleet. Cancellation-safe.
+    pub async fn changed(&mut self) {
+        let watches = async {
+            let it = self.subscriptions.as_mut()?;
+            let is_unlisted = matches!(*it.budgets.borrow(), State::Unknown);
+            tokio::select! {
+                changed = it.nodes.changed() => changed.ok(),
+                changed = it.notices.changed() => changed.ok(),
+                changed = it.budgets.changed(), if is_unlisted => changed.ok(),
+            }
+        };
         let health = async {
-            let is_known = |health: &Health| health.of(&self.pods.fleet).is_some();
-            self.awaited_health
-                .as_mut()?
-                .wait_for(is_known)
-                .await
-                .ok()?;
-            self.awaited_health.take()
+            let health = self.health.as_mut()?;
+            let is_unknown = health.borrow().of(&self.pods.fleet).is_none();
+            is_unknown.then_some(health)?.changed().await.ok()
         };
         tokio::select! {
-            Some(()) = nodes => true,
-            Some(_) = health => true,
-            Some(result) = self.update.join_next() => {
-                let protection = result.expect("the update does not panic");
-                self.allows_evictions = protection.allows_evictions;
-                self.status = self.protection.insert(protection).status.clone();
-                self.is_due
-            }
-            else => std::future::pending().await,
+            Some(()) = watches => {}
+            Some(()) = health => {}
+            else => pending().await,
         }
     }
+}
 
-    /// Deletes the budget of a Fleet that is gone. Garbage collection would keep it with orphaned pods.
-    pub async fn finish(&mut self) {
-        let updated = self.update.join_next().await.and_then(Result::ok);
-        if let Some(protection) = updated.or(self.protection.take()) {
-            protection.finish().await;
-        }
+fn listed<T, U>(
+    state: &mut Receiver<State<T>>,
+    describe: impl FnOnce(&BTreeMap<(String, String), T>) -> U,
+) -> Listed<U> {
+    match &*state.borrow_and_update() {
+        State::Unknown => Listed::Unknown,
+        State::Forbidden(message) => Listed::Forbidden(message.clone()),
+        State::Known(objects) => Listed::Known(describe(objects)),
     }
 }

@@ -7,13 +7,12 @@ mod connector;
 mod headers;
 mod json;
 mod metric;
-mod sampled_runs;
+
 mod samples;
 
 pub(super) use self::{
     accepted::{Accepted, Candidates},
     headers::Secrets,
-    sampled_runs::SampledRuns,
     samples::{Meaning, Samples},
 };
 

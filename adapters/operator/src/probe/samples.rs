@@ -61,9 +61,9 @@ impl Samples {
     }
 
     /// Forgets the series and the templates that are no longer in use.
-    pub fn retain(&mut self, series: &BTreeSet<String>, templates: &BTreeSet<u64>) {
+    pub fn retain(&mut self, series: &BTreeSet<String>, is_used: impl Fn(u64) -> bool) {
         self.0.retain(|name, confirmed| {
-            confirmed.retain(|hash| templates.contains(hash));
+            confirmed.retain(|hash| is_used(*hash));
             series.contains(name)
         });
     }
@@ -94,9 +94,9 @@ mod tests {
         assert_eq!(with(Zero, &samples, ("tsaks", 1), false), [Declared]);
         assert_eq!(with(Running, &samples, ("tsaks", 1), false), []);
 
-        samples.retain(&["tasks".to_owned()].into(), &[2].into());
+        samples.retain(&["tasks".to_owned()].into(), |it| it == 2);
         assert_eq!(with(Zero, &samples, ("tasks", 1), false), [Declared]);
-        samples.retain(&BTreeSet::new(), &[2].into());
+        samples.retain(&BTreeSet::new(), |it| it == 2);
         assert_eq!(samples, Samples::default());
     }
 }

@@ -1,18 +1,17 @@
-//! The admission webhook, which turns the eviction of a worker into a drain, and keeps the garbage
-//! collector from deleting workers that still drain.
+//! The admission webhook, which turns the eviction of a worker into a drain.
 //!
 //! Every operator answers it from the API server's state alone. The leader also keeps its
 //! configuration up to date, and checks that the API server can reach it.
 
 mod budgets;
-mod collection;
+
 mod eviction;
 mod identity;
 mod registration;
 mod server;
 
 use self::identity::Identity;
-use crate::resource::Key;
+use crate::{installation::Installation, resource::Key};
 use evenkeel_kube::{KubeCluster, shared::objects::Objects};
 use std::{collections::BTreeSet, sync::Arc};
 use tokio::{net::TcpListener, sync::watch};
@@ -45,6 +44,7 @@ pub(super) struct Webhook {
     /// The operator's namespace.
     namespace: String,
     identity: watch::Sender<Identity>,
+    installation: Arc<Installation>,
     /// The Fleets that the operator runs, once it has listed them.
     pub fleets: watch::Sender<Option<BTreeSet<Key>>>,
     pub health: watch::Sender<Health>,
@@ -52,7 +52,11 @@ pub(super) struct Webhook {
 
 impl Webhook {
     /// Loads or generates the certificate for `listener`.
-    pub async fn new(cluster: Arc<KubeCluster>, listener: &TcpListener) -> Result<Self, String> {
+    pub async fn new(
+        cluster: Arc<KubeCluster>,
+        listener: &TcpListener,
+        installation: Arc<Installation>,
+    ) -> Result<Self, String> {
         let namespace = cluster.namespace().to_owned();
         let mut hosts = vec![format!("evenkeel-webhook.{namespace}.svc")];
         let address = listener.local_addr().map_err(|error| error.to_string())?;
@@ -62,6 +66,7 @@ impl Webhook {
         Ok(Self {
             objects,
             namespace,
+            installation,
             identity: watch::Sender::new(identity),
             fleets: watch::Sender::default(),
             health: watch::Sender::default(),

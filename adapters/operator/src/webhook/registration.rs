@@ -88,6 +88,7 @@ impl Webhook {
                 // The API server's errors quote the URL.
                 Err(error) => Health::Failing(error.replace(&identity.token, "")),
             };
+            crate::metrics::record_webhook(matches!(health, Health::Working(_)));
             if *self.health.borrow() != health {
                 if let Health::Failing(error) = &health {
                     tracing::warn!(target: "evenkeel::operator::webhook", "{error}");

@@ -1,6 +1,6 @@
 //! Serves the API server's `AdmissionReview` requests.
 
-use super::{Webhook, collection, eviction, identity::Identity};
+use super::{Webhook, eviction, identity::Identity};
 use crate::worker_api::close_connection;
 use axum::{
     Json, Router,
@@ -45,7 +45,6 @@ pub(super) struct AdmissionRequest {
     pub name: String,
     pub dry_run: bool,
     pub object: Value,
-    pub old_object: Value,
 }
 
 impl Webhook {
@@ -100,8 +99,9 @@ async fn review(
 ) -> Json<Value> {
     let answer = async {
         match &*request.operation {
-            "DELETE" => collection::review(&webhook.objects, &request).await,
-            _ => eviction::review(&webhook.objects, &request).await,
+            "CREATE" => eviction::review(&webhook, &request).await,
+            // The configuration of version 0.3 also sends deletes.
+            _ => Ok(None),
         }
     };
     let refusal = match timeout(ANSWER_TIMEOUT, answer).await {

@@ -22,15 +22,17 @@ use self::{
 use super::{
     Context,
     events::Events,
+    pods::written,
     resource::Key,
     shared_watch::{SharedWatch, State},
     status::{COMPATIBLE, TAKEN_OVER},
 };
 use evenkeel_core::operator::{
+    Written,
     references::References,
-    takeover::{Capacity, Step},
+    takeover::{Capacity, Scaler, Step},
 };
-use evenkeel_kube::shared::objects::{ObjectError, Objects};
+use evenkeel_kube::shared::objects::Objects;
 use evenkeel_port::util::lock;
 use kube::{Api, Resource, core::NamespaceResourceScope};
 use serde::de::IgnoredAny;
@@ -220,9 +222,8 @@ pub(super) struct Workload {
     reference: Option<Reference>,
     pub status: Option<WorkloadStatus>,
     /// The request that scales the Deployment, with its new replicas.
-    write: JoinSet<Result<u64, ObjectError>>,
-    /// Why the latest such request has failed, and when.
-    write_error: Option<(String, Instant)>,
+    write: JoinSet<(u64, Written)>,
+    scaler: Scaler,
 }
 
 impl Workload {
@@ -240,7 +241,7 @@ impl Workload {
             reference: None,
             status,
             write: JoinSet::new(),
-            write_error: None,
+            scaler: Scaler::default(),
         }
     }
 
@@ -282,7 +283,7 @@ impl Workload {
         if self.reference.as_ref().map(|it| &*it.key.1) == name {
             return;
         }
-        (self.write, self.write_error) = (JoinSet::new(), None);
+        (self.write, self.scaler) = Default::default();
         let workloads = &self.context.workloads;
         self.reference = name.map(|name| Reference {
             key: (self.fleet.0.clone(), name.to_owned()),
@@ -308,22 +309,20 @@ impl Workload {
             return reference.changed().await;
         };
         reference.is_outdated = true;
-        self.write_error = None;
-        match (written.expect("the write does not panic"), &mut self.status) {
-            (Ok(replicas), Some(status)) => {
-                status.takeover = status.takeover.scaled(replicas);
-                if let Ok(deployment) = &mut reference.deployment {
-                    deployment.spec.replicas = replicas;
-                }
-                let note = format!("scaled Deployment {} down to {replicas}", status.name);
-                self.events.write("Normal", "DeploymentScaled", &note);
+        let (replicas, result) = written.expect("the write does not panic");
+        let (name, status) = (&reference.key.1, self.status.as_mut());
+        let progress = status.map(|it| &mut it.takeover);
+        let (now, mut unused) = (self.context.now(), Default::default());
+        (self.scaler).on_written(now, progress.unwrap_or(&mut unused), replicas, &result);
+        if let Some(error) = result.error() {
+            let note = format!("cannot scale Deployment {name}: {error}");
+            self.events.warn_rarely("DeploymentScaleFailed", &note);
+        } else if result == Written::Done {
+            let note = format!("scaled Deployment {name} down to {replicas}");
+            self.events.write("Normal", "DeploymentScaled", &note);
+            if let Ok(deployment) = &mut reference.deployment {
+                deployment.spec.replicas = replicas;
             }
-            (Err(error), _) if error.code != Some(409) => {
-                let note = format!("cannot scale Deployment {}: {error}", reference.key.1);
-                self.events.warn_rarely("DeploymentScaleFailed", &note);
-                self.write_error = Some((note, Instant::now()));
-            }
-            _ => {}
         }
     }
 
@@ -361,33 +360,28 @@ impl Workload {
             Err((reason, message)) => return Some((false, reason, message.clone())),
         };
         let (status, replicas) = (self.status.as_mut()?, deployment.spec.replicas);
-        let ready = fleet.map(|it| it.ready);
-        if deployment.spec.is_recreate() && ready.is_none() && replicas > 0 {
+        if deployment.spec.is_recreate() && fleet.is_none() && replicas > 0 {
             let (reason, message) = conflicts::recreate(&status.name);
             return Some((false, reason, message));
         }
-        if let Some(ready) = ready.or((replicas == 0).then_some(0)) {
-            status.takeover = status.takeover.observe(replicas, ready);
+        let stored = stored
+            .filter(|it| it.name == status.name)
+            .map(|it| it.takeover);
+        let progress = (&mut status.takeover, stored);
+        let (step, write) = (self.scaler).advance(self.context.now(), progress, replicas, fleet);
+        if let Some(replicas) = write {
+            let version = deployment.metadata.resource_version.clone();
+            let (context, key) = (self.context.clone(), reference.key.clone());
+            self.write.spawn(scale(context, key, version, replicas));
         }
-        let stored = stored.filter(|it| it.name == status.name && ready.is_some());
-        let stored = stored.map(|it| it.takeover);
-        let step = (status.takeover).next(stored, replicas, fleet.unwrap_or_default());
         let condition = status::describe(status, replicas, step);
-        let error = self.write_error.as_ref();
-        match step {
-            Step::Overridden => self.events.warn_rarely(condition.1, &condition.2),
-            Step::Scale(replicas) => {
-                let is_due = error.is_none_or(|(_, at)| at.elapsed() >= RETRY_DELAY);
-                if is_due && self.write.is_empty() && self.context.term.is_active() {
-                    let version = deployment.metadata.resource_version.clone();
-                    let (context, key) = (self.context.clone(), reference.key.clone());
-                    self.write.spawn(scale(context, key, version, replicas));
-                }
-                if let Some((note, _)) = error {
-                    return Some((false, SCALE_FAILED, note.clone()));
-                }
+        match (step, self.scaler.error()) {
+            (Step::Overridden, _) => self.events.warn_rarely(condition.1, &condition.2),
+            (Step::Scale(_), Some(error)) => {
+                let note = format!("cannot scale Deployment {}: {error}", status.name);
+                return Some((false, SCALE_FAILED, note));
             }
-            Step::Complete | Step::Wait => {}
+            _ => {}
         }
         Some(condition)
     }
@@ -399,10 +393,18 @@ async fn scale(
     key: Key,
     version: Option<String>,
     replicas: u64,
-) -> Result<u64, ObjectError> {
+) -> (u64, Written) {
     let patch = json!({"metadata": {"resourceVersion": version}, "spec": {"replicas": replicas}});
     let path = format!("{}/scale", deployment::path(&key));
     let objects = context.lanes.deployments.turn(&key.0).await;
-    let IgnoredAny = objects.patch(&path, &patch).await?;
-    Ok(replicas)
+    if !context.term.is_active() {
+        return (
+            replicas,
+            Written::Failed("this operator no longer leads".to_owned()),
+        );
+    }
+    (
+        replicas,
+        written(objects.patch::<IgnoredAny>(&path, &patch).await),
+    )
 }

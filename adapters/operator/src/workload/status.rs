@@ -36,8 +36,8 @@ pub(crate) type WorkloadConditions = Vec<(&'static str, Verdict)>;
 pub(crate) fn capacity(observation: &Observation, needs_reports: bool) -> Option<Capacity> {
     let fleet = Some(&observation.fleet).filter(|fleet| is_synced(fleet))?;
     let group = fleet.groups.get(GROUP)?;
-    let can_work =
-        observation.refused.is_none() && (observation.has_any_reported || !needs_reports);
+    let conditions = &observation.conditions;
+    let can_work = conditions.has_reporting_worker || !needs_reports && !conditions.refuses_reports;
     // A pod that is about to be scheduled has no message yet.
     let unscheduled = group.unmet.get(&Unmet::WaitingForSchedule);
     Some(Capacity {

@@ -8,10 +8,14 @@ const SAFE_TO_EVICT: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict";
 /// Karpenter evicts any pod unless this is `true` or a duration that has not elapsed.
 const DO_NOT_DISRUPT: &str = "karpenter.sh/do-not-disrupt";
 
+/// The descheduler spares a pod with this annotation, whatever its value is, if its policy says so.
+const PREFER_NO_EVICTION: &str = "descheduler.alpha.kubernetes.io/prefer-no-eviction";
+
 /// Each annotation's key, its value while an executor is busy, and its default while it is idle.
-const ANNOTATIONS: [(&str, &str, Option<&str>); 2] = [
+const ANNOTATIONS: [(&str, &str, Option<&str>); 3] = [
     (SAFE_TO_EVICT, "false", Some("true")),
     (DO_NOT_DISRUPT, "true", None),
+    (PREFER_NO_EVICTION, "true", None),
 ];
 
 /// Returns the annotations to set on a pod of `template`; `None` removes an annotation.

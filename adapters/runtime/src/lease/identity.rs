@@ -55,6 +55,27 @@ impl Identity {
         }
     }
 
+    /// Creates an identity for the leading operator of `namespace`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_operator(namespace: &str, instance: u32) -> Self {
+        Self::synthetic(&format!("{OPERATOR_PREFIX}{namespace}"), instance)
+    }
+
+    /// Returns the namespace of the operator that `holder` is, if it is one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn operator_namespace(holder: &str) -> Option<&str> {
+        let namespace = split_holder(holder)?.0.strip_prefix(OPERATOR_PREFIX)?;
+        Some(namespace).filter(|it| !it.contains(':'))
+    }
+
+    /// Returns whether this holder may take an expired Lease from `holder`. A driver must not adopt the
+    /// workers of a Fleet whose operator is down.
+    pub(crate) fn may_succeed(&self, holder: &str) -> bool {
+        Self::operator_namespace(holder).is_none() || self.machine.starts_with(OPERATOR_PREFIX)
+    }
+
     /// Returns whether `holder` is known to be dead: its process would be visible from this one,
     /// but no longer exists.
     #[must_use]
@@ -78,6 +99,9 @@ impl Identity {
         let Some((machine, pid, _)) = split_holder(holder) else {
             return format!("the holder {holder}");
         };
+        if let Some(namespace) = Self::operator_namespace(holder) {
+            return format!("the operator in namespace {namespace}");
+        }
         let (name, _) = machine.split_once(':').unwrap_or((machine, ""));
         let ours = self.pid_scope.as_deref();
         if ours.is_some() && pid_scope_of(machine) == ours {
@@ -94,6 +118,8 @@ impl Identity {
 
 /// Prefix of the machine part when the holder runs in a pod.
 const POD_PREFIX: &str = "pod=";
+/// Prefix of the machine part when the holder is an operator.
+const OPERATOR_PREFIX: &str = "evenkeel-operator.";
 
 impl fmt::Display for Identity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -350,7 +350,9 @@ impl LeaseKeeper {
         }
         let previous_read = std::mem::replace(&mut self.other_read_at, now);
         match &self.unchanged_since {
-            Some((seen, since)) if seen == lease => now.since(*since) >= self.duration_of(lease),
+            Some((seen, since)) if seen == lease => {
+                now.since(*since) >= self.duration_of(lease) && self.identity.may_succeed(holder)
+            }
             seen => {
                 // A change since a much earlier read says nothing about the present.
                 self.is_other_alive = seen.is_some() && now.since(previous_read) < self.duration;

@@ -206,6 +206,10 @@ impl Reducer<'_> {
             self.apply_early(id, early);
         }
         self.resume_removal(id);
+        if view.worker_pod.is_some() && self.config.expects_unasked_tasks() {
+            let at = (class == Class::Running).then_some(self.now);
+            self.change(id, |_, it| it.extra_mut().worker.service.adopted_at = at);
+        }
         // SERVICE: the worker may have received `stop`, so no other must be chosen in its place.
         if view.worker.recorded == RecordedState::Draining
             && self.config.fleet_policy().tracks_workers()

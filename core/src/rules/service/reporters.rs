@@ -4,6 +4,7 @@
 //! whose confirmations it needs, and a new reporter invalidates every conditional delete in flight.
 
 use crate::{
+    config::Config,
     observed::{ContainerId, Load, Reporter, WorkReport, WorkerPod},
     types::{Name, Span, Time},
     work::WorkState,
@@ -201,11 +202,13 @@ impl Reporters {
 
     /// Returns from when no reporter has a task, or `None` if one may. A container that has stopped
     /// while others run may only have reported on their behalf, so it gets `timeout` to return.
-    pub fn without_task_at(&self, timeout: Span) -> Option<Time> {
+    pub fn without_task_at(&self, config: &Config, timeout: Span) -> Option<Time> {
         let others_run = self.pod.containers.iter().any(|it| it.is_running);
         let mut latest = Time(0);
         for (reporter, known) in &self.known {
-            if !known.was_recorded || known.is_drained {
+            let is_busy = known.state == Some(WorkState::Busy) && !known.is_expired;
+            let may_have_task = known.was_recorded || is_busy && config.expects_unasked_tasks();
+            if !may_have_task || known.is_drained {
                 continue;
             }
             if !self.is_stopped(*reporter) {
@@ -216,6 +219,15 @@ impl Reporters {
             }
         }
         Some(latest)
+    }
+
+    /// Returns whether a container runs that may have a worker, but has no reporter that speaks for all
+    /// of it. One process of a pool says nothing about the others.
+    pub fn has_unheard_container(&self) -> bool {
+        let unnamed = self.known.keys().filter(|it| !it.is_named());
+        let is_heard = |id: ContainerId| unnamed.clone().any(|it| self.host(*it) == id);
+        let mut running = self.pod.containers.iter().filter(|it| it.is_running);
+        running.any(|it| self.pod.main.is_none_or(|main| main == it.id) && !is_heard(it.id))
     }
 
     /// Returns when the next named reporter without a task has been silent for `timeout`.

@@ -42,6 +42,9 @@ pub(crate) struct ServiceWorker {
     /// Whether the pod is a ghost (SEE-3), whose end is not reported.
     #[serde(skip_serializing_if = "crate::is_default")]
     pub is_ghost: bool,
+    /// When this incarnation has adopted the running worker.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub adopted_at: Option<Time>,
 }
 
 impl Executor {
@@ -106,7 +109,7 @@ impl Executor {
     }
 
     /// Returns whether a container has ended for good while a worker in another may have a task.
-    pub fn outlives_container(&self, view: &PodView) -> bool {
+    pub fn outlives_container(&self, config: &Config, view: &PodView) -> bool {
         let runs =
             view.worker_pod.is_some() && view.phase == Phase::Running && view.deleting.is_none();
         let Some(reporters) = self.reporters().filter(|_| runs && !self.is_finished()) else {
@@ -116,7 +119,7 @@ impl Executor {
             return false;
         }
         if reporters.is_in_use && !reporters.has_pod_reports {
-            return reporters.without_task_at(Span(0)).is_none();
+            return reporters.without_task_at(config, Span(0)).is_none();
         }
         // Only a probe could show later that the guess about the main container was right.
         let has_main_ended = matches!(view.main, Some(ContainerView::Terminated { .. }));
@@ -185,6 +188,12 @@ impl Executor {
             true => Time::from(notified_at).after(workers.report_timeout),
             false => Time(0),
         };
+        // A worker may have taken a task while no controller answered, so it gets time to say so.
+        let adopted_at = self.worker().service.adopted_at;
+        let earliest = match adopted_at.filter(|_| self.may_have_unrecorded_worker()) {
+            Some(at) => earliest.max(at.after(workers.report_timeout)),
+            None => earliest,
+        };
         if self.is_silent() && !self.is_registered() {
             return Some(earliest);
         }
@@ -193,12 +202,19 @@ impl Executor {
             return as_a_whole();
         };
         let at = reporters
-            .without_task_at(workers.report_timeout)?
+            .without_task_at(config, workers.report_timeout)?
             .max(earliest);
         match reporters.has_pod_reports {
             true => Some(at.max(as_a_whole()?)),
             false => Some(at),
         }
+    }
+
+    fn may_have_unrecorded_worker(&self) -> bool {
+        !self.is_stopped()
+            && self
+                .reporters()
+                .is_none_or(Reporters::has_unheard_container)
     }
 
     /// Like [`without_task_at`](Self::without_task_at), from the reports that speak for the whole pod.

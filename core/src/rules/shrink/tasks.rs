@@ -79,6 +79,13 @@ impl Executor {
         );
         let timeout = match config.self_reporting(&self.group) {
             Some(workers) if is_chosen_by_controller => workers.busy_timeout.unwrap_or(Span::NEVER),
+            Some(workers) if workers.service.is_some() && config.limits_every_service_drain() => {
+                match (workers.busy_timeout, config.shrinking.drain_timeout) {
+                    (Some(timeout), Span::AUTO) => timeout,
+                    (Some(timeout), other) => timeout.min(other),
+                    (None, other) => other,
+                }
+            }
             _ => config.shrinking.drain_timeout,
         };
         let is_new = !self.is_registered() && !self.adopted;

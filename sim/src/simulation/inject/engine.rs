@@ -99,7 +99,7 @@ impl Simulation {
         self.send_engine_input(input);
     }
 
-    fn apply_spec_change(&mut self, spec_change: &SpecChange) {
+    pub(in crate::simulation) fn apply_spec_change(&mut self, spec_change: &SpecChange) {
         let version = |simulation: &Self, group: &Group, version: u32| {
             let versions = simulation.setup.versions.get(group)?;
             let index = (version as usize).checked_rem(versions.len())?;

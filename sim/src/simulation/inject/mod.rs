@@ -34,7 +34,8 @@ pub(super) enum FaultTimer {
 impl Simulation {
     pub(super) fn apply_event(&mut self, event: &Event) {
         self.note_fault(event);
-        let is_applied = self.apply_network_event(event)
+        let is_applied = self.apply_fleet_event(event)
+            || self.apply_network_event(event)
             || self.apply_cluster_event(event)
             || self.apply_pod_event(event)
             || self.apply_process_event(event)

@@ -308,6 +308,9 @@ impl Simulation {
 
     pub(in crate::simulation) fn on_warning(&mut self, serial: u32, warning: &Warning) {
         let now = self.world.now();
+        if *warning == Warning::LifetimeRestored {
+            self.note("restored lifetime");
+        }
         if let Some(history) = self.history(serial)
             && matches!(
                 warning,

@@ -53,7 +53,7 @@ impl SecretAttempts {
 #[derive(Debug, Default)]
 pub(in crate::simulation) struct SecretHistory {
     /// The Secret of each pod.
-    pub(super) references: BTreeMap<Name, Name>,
+    pub references: BTreeMap<Name, Name>,
     /// Since when the cluster has refused Secrets.
     pub refused_since: Option<Time>,
     /// Whether a fault may have kept a running pod's Secret from being created again.
@@ -61,7 +61,7 @@ pub(in crate::simulation) struct SecretHistory {
 }
 
 impl Simulation {
-    pub(super) fn has_secret(&self, name: &str) -> bool {
+    pub(in crate::simulation) fn has_secret(&self, name: &str) -> bool {
         self.world.objects(Kind::Secrets).any(|it| it.name == name)
     }
 

@@ -6,6 +6,7 @@ use evenkeel_api::{
     pod::{Metadata, OwnerReference},
     stored::is_ownerless,
 };
+use evenkeel_core::Uid;
 use std::sync::Arc;
 
 impl World {
@@ -47,6 +48,27 @@ impl World {
         let is_selected =
             |_, object: &Metadata| object.owner_references == std::slice::from_ref(from);
         self.replace_owners(is_selected, to.cloned().as_slice());
+    }
+
+    /// Adds and removes owners of an object, as a strategic merge patch does. Returns whether the
+    /// object exists.
+    pub fn change_owners(
+        &mut self,
+        kind: Kind,
+        name: &str,
+        added: &[OwnerReference],
+        removed: &[Uid],
+    ) -> bool {
+        let Some(mut owners) = self
+            .metadata(kind, name)
+            .map(|it| it.owner_references.clone())
+        else {
+            return false;
+        };
+        owners.retain(|it| !added.contains(it) && !removed.contains(&it.uid.as_str().into()));
+        owners.extend_from_slice(added);
+        self.set_owners(kind, name, owners);
+        true
     }
 
     /// Returns whether objects have lost their owners since the last call.

@@ -1,9 +1,9 @@
 //! One fleet's view of a [`SharedConnection`].
 
-use super::{SharedConnection, Term, fleet_lease::FleetLease};
+use super::{SharedConnection, Term, fleet_lease};
 use crate::KubeCluster;
 use async_trait::async_trait;
-use evenkeel_api::{labels, pod::OwnerReference, waits::PendingReason};
+use evenkeel_api::{labels, waits::PendingReason};
 use evenkeel_core::{
     ExecutorId, Revision, Uid,
     input::Failure,
@@ -11,7 +11,7 @@ use evenkeel_core::{
 };
 use evenkeel_port::{
     AvoidedNodes, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, ListParams,
-    LogError, LogParams, LogText, Ownership, PodFilter, Request, util::lock,
+    LogError, LogParams, LogText, Request, util::lock,
 };
 use futures::{FutureExt as _, future::BoxFuture, stream::BoxStream};
 use serde_json::Value;
@@ -25,23 +25,29 @@ const MAX_QUEUE_TIME: Duration = Duration::from_secs(20);
 /// Creates a pod from a manifest.
 pub type SendCreate<'a> = &'a (dyn Fn(String) -> BoxFuture<'a, Outcome> + Sync);
 
-/// The operator's steps around the creation of each pod.
+/// The operator's steps around a fleet's requests.
 #[async_trait]
-pub trait CreateHooks: Send + Sync {
+pub trait Hooks: Send + Sync {
     /// Completes the manifest, and passes it to `send`.
     async fn create(&self, id: ExecutorId, pod: Value, send: SendCreate<'_>) -> Outcome;
 
     /// Runs `send`, which creates the Secret of a pod, unless the pod needs none.
     async fn create_secret(&self, send: BoxFuture<'_, Outcome>) -> Outcome;
+
+    /// Returns whether the fleet's Lease may be created.
+    fn may_create_lease(&self) -> bool;
+
+    /// Sees the Lease in each response, or that it does not exist, before the runtime does.
+    async fn on_lease(&self, lease: Option<&mut Lease>);
 }
 
 /// A [`Cluster`] for one fleet that uses the shared watch and the shared request limits.
 pub struct SharedCluster {
     shared: Arc<SharedConnection>,
     direct: Arc<KubeCluster>,
-    /// Set if a leader Lease stands in for the renewals of the fleet's own.
-    lease: Option<FleetLease>,
-    hooks: Option<Arc<dyn CreateHooks>>,
+    /// The leader's term, outside which nothing is written.
+    term: Option<Term>,
+    hooks: Option<Arc<dyn Hooks>>,
 }
 
 impl SharedCluster {
@@ -49,20 +55,14 @@ impl SharedCluster {
         Self {
             shared,
             direct: Arc::new(direct),
-            lease: None,
+            term: None,
             hooks: None,
         }
     }
 
-    /// Allows writes only during `term`, stops renewing the fleet's Lease, and makes `owner` the
-    /// owner of that Lease. Each pod is created through `hooks`.
-    pub fn during(
-        mut self,
-        term: Term,
-        owner: OwnerReference,
-        hooks: Arc<dyn CreateHooks>,
-    ) -> Self {
-        (self.lease, self.hooks) = (Some(FleetLease::new(term, owner)), Some(hooks));
+    /// Allows writes only during `term`, and passes the requests through `hooks`.
+    pub fn during(mut self, term: Term, hooks: Arc<dyn Hooks>) -> Self {
+        (self.term, self.hooks) = (Some(term), Some(hooks));
         self
     }
 
@@ -72,8 +72,7 @@ impl SharedCluster {
     }
 
     fn may_write(&self) -> bool {
-        let lease = self.lease.as_ref();
-        lease.is_none_or(|lease| lease.term.is_active())
+        self.term.as_ref().is_none_or(Term::is_active)
     }
 
     /// Runs `write` when it is its turn, unless the leader's term has ended by then.
@@ -154,10 +153,9 @@ impl Cluster for SharedCluster {
     }
 
     async fn lease(&self, request: LeaseRequest) -> Result<Option<Lease>, LeaseError> {
-        match &self.lease {
-            Some(lease) => {
-                lease
-                    .execute(&self.direct, &self.shared.lease_requests, request)
+        match self.term.as_ref().zip(self.hooks.as_deref()) {
+            Some(leader) => {
+                fleet_lease::execute(&self.direct, leader, &self.shared.lease_requests, request)
                     .await
             }
             None => self.direct.lease(request).await,
@@ -174,10 +172,6 @@ impl Cluster for SharedCluster {
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {
-        Some(self)
-    }
-
-    fn ownership(&self) -> Option<&dyn Ownership> {
         Some(self)
     }
 }
@@ -207,24 +201,5 @@ impl Inspect for SharedCluster {
 
     fn calls(&self) -> BTreeMap<&'static str, u64> {
         self.direct.calls()
-    }
-}
-
-#[async_trait]
-impl Ownership for SharedCluster {
-    fn take_ownerless(&self) -> bool {
-        self.direct.take_ownerless()
-    }
-
-    async fn own(&self, owner: &OwnerReference, pods: &PodFilter) -> Result<(), Failure> {
-        let _permit = self.shared.lists.acquire().await;
-        match self.may_write() {
-            true => self.direct.own(owner, pods).await,
-            false => Err(Failure::TimedOut),
-        }
-    }
-
-    async fn owner_now(&self, owner: &OwnerReference) -> Result<Option<OwnerReference>, Failure> {
-        self.direct.owner_now(owner).await
     }
 }

@@ -1,7 +1,7 @@
 //! A connection that many fleets share, as in the operator. Each fleet still gets its own
 //! [`Cluster`](evenkeel_port::Cluster), so the runtime and the core run unchanged.
 //!
-//! The fleets share one pod watch, one renewed Lease, and limits on concurrent requests.
+//! The fleets share one pod watch, one leader Lease, and limits on concurrent requests.
 
 mod cluster;
 mod fleet_lease;
@@ -11,7 +11,7 @@ mod pod_watch;
 mod term;
 
 pub use cluster::SharedCluster;
-pub use cluster::{CreateHooks, SendCreate};
+pub use cluster::{Hooks, SendCreate};
 pub use term::Term;
 
 use self::pod_watch::PodWatch;

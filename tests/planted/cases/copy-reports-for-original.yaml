@@ -1,0 +1,34 @@
+# A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE
+format: 1
+seed: 8516985613557863469
+lasts: 300000
+lease: true
+owner: false
+config: {"failing":{"backoff_first":2000,"backoff_max":30000,"quota_retry":2000,"quota_retry_max":30000},"groups":{"workers":{"before_loss":true,"claims":null,"max_pending":null,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":1,"every":null,"max_unavailable":0,"min_tasks":0,"on_change":true,"policy":"oldest","progress_timeout":600000,"wait_for_ready":true},"self_reporting":{"busy_timeout":null,"report_timeout":30000,"service":{"max_draining":{"percent":200},"max_surge":{"percent":25},"max_unavailable":{"count":1},"min_ready":0,"previous_template":null,"restart_containers":false,"wait_for_reports":true}},"shrink":{"idle":{"timeout":60000}}}},"growing":{"start_timeout":null},"seeing":{"check_all_containers":true,"relist_every":60000},"shrinking":{"drain_timeout":18446744073709551615}}
+cluster: {"grace":5,"latency":50,"nodes":3,"pods-per-node":110,"schedule":16,"start":2000,"stop":10000}
+groups: {"workers":{"sidecar":false,"target":3}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
+protections: {"annotations":false,"driver":"outside","fleet":{"busy-timeout":null,"deployment":0,"ends-empty":false,"eviction-timeout":null,"has-proxy":false,"has-standing-budget":false,"interval":5000,"is-single-threaded":false,"max-eviction-timeout":null,"names-main-container":false,"releases":["good","never-listens","good","good","good","good","good","good"],"restarts-containers":false,"sidecar":2,"sigterm-versions":[0,0],"slots":8,"workers":{"reporting":2}},"lifetime":false,"restriction":false,"secrets":true,"shutdown-limit":false}
+happenings:
+  - {"at":11651,"fleet":{"uninstall":{"back":51443,"moves":false}}}
+  - {"at":12226,"wish":{"target":{"group":"workers","target":0}}}
+  - {"at":31651,"crash":{"back":0,"elsewhere":false}}
+  - {"at":44319,"wish":{"target":{"group":"workers","target":0}}}
+  - {"at":59039,"fleet":{"copy":11}}
+  - {"at":83891,"fleet":{"partition":7853}}
+  - {"at":110380,"fleet":{"copy":56}}
+  - {"at":111584,"fleet":"delete"}
+  - {"at":137643,"fleet":{"spot-notice":11}}
+  - {"at":138553,"fleet":"apply"}
+  - {"at":142121,"fleet":{"container-crash":{"container":7,"is_lasting":false}}}
+  - {"at":155047,"wish":{"target":{"group":"workers","target":0}}}
+  - {"at":167840,"crash":{"back":6088,"elsewhere":false}}
+  - {"at":177682,"fleet":{"uninstall":{"back":28696,"moves":true}}}
+  - {"at":183956,"wish":{"target":{"group":"workers","target":4}}}
+  - {"at":191232,"fleet":{"container-crash":{"container":14,"is_lasting":false}}}
+  - {"at":228537,"fleet":"delete"}
+  - {"at":236517,"fleet":"apply"}
+  - {"at":277752,"fleet":"restore"}
+  - {"at":290251,"fleet":{"drain":[59,28549]}}
+  - {"at":293627,"fleet":{"container-crash":{"container":4,"is_lasting":false}}}
+  - {"at":298295,"fleet":"descheduler"}

@@ -1,0 +1,33 @@
+# A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE
+format: 1
+seed: 11463521674801780782
+lasts: 300000
+lease: true
+owner: false
+config: {"failing":{"backoff_first":2000,"backoff_max":30000,"quota_retry":2000,"quota_retry_max":30000},"groups":{"workers":{"before_loss":true,"claims":null,"max_pending":null,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":1,"every":null,"max_unavailable":0,"min_tasks":0,"on_change":true,"policy":"oldest","progress_timeout":600000,"wait_for_ready":true},"self_reporting":{"busy_timeout":null,"report_timeout":30000,"service":{"max_draining":{"percent":200},"max_surge":{"percent":25},"max_unavailable":{"count":1},"min_ready":0,"previous_template":null,"restart_containers":true,"wait_for_reports":true}},"shrink":{"idle":{"timeout":60000}}}},"growing":{"start_timeout":null},"seeing":{"check_all_containers":true,"relist_every":60000},"shrinking":{"drain_timeout":18446744073709551615}}
+cluster: {"grace":5,"latency":400,"nodes":3,"pods-per-node":110,"schedule":1,"start":8000,"stop":50}
+groups: {"workers":{"sidecar":false,"target":3}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
+protections: {"annotations":false,"driver":"outside","fleet":{"busy-timeout":null,"deployment":0,"ends-empty":true,"eviction-timeout":null,"has-proxy":false,"has-standing-budget":false,"interval":4000,"is-single-threaded":false,"max-eviction-timeout":null,"names-main-container":false,"releases":["good","never-ready","never-ready","never-ready","never-listens","good","good","good"],"restarts-containers":true,"sidecar":1,"sigterm-versions":[0,0],"slots":2,"workers":"probed"},"lifetime":false,"restriction":false,"secrets":false,"shutdown-limit":false}
+happenings:
+  - {"at":6832,"wish":{"template":{"group":"workers","version":6}}}
+  - {"at":28075,"wish":{"template":{"group":"workers","version":4}}}
+  - {"at":32529,"fleet":{"drain":[27,86845]}}
+  - {"at":48578,"wish":{"target":{"group":"workers","target":1}}}
+  - {"at":53985,"lease-taken":0}
+  - {"at":96392,"wish":{"target":{"group":"workers","target":0}}}
+  - {"at":113603,"call":{"fate":{"twice":189883},"verb":"delete"}}
+  - {"at":135775,"pause":326737}
+  - {"at":146947,"fleet":{"container-crash":{"container":43,"is_lasting":true}}}
+  - {"at":148637,"fleet":{"reboot":56}}
+  - {"at":159293,"call":{"fate":{"twice":33056},"verb":"lease"}}
+  - {"at":164411,"fleet":{"container-crash":{"container":32,"is_lasting":false}}}
+  - {"at":170667,"wish":{"target":{"group":"workers","target":4}}}
+  - {"at":175723,"fleet":{"container-crash":{"container":55,"is_lasting":false}}}
+  - {"at":213175,"wish":{"target":{"group":"workers","target":4}}}
+  - {"at":242226,"fleet":{"container-crash":{"container":40,"is_lasting":false}}}
+  - {"at":254584,"wish":{"template":{"group":"workers","version":5}}}
+  - {"at":262693,"pause":105883}
+  - {"at":271595,"wish":{"template":{"group":"workers","version":6}}}
+  - {"at":292723,"watch-stall":null}
+  - {"at":292724,"fleet":{"reboot":58}}

@@ -1,0 +1,36 @@
+# A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE
+format: 1
+seed: 10588286849151486339
+lasts: 300000
+lease: true
+owner: false
+config: {"failing":{"backoff_first":2000,"backoff_max":30000,"quota_retry":2000,"quota_retry_max":30000},"groups":{"workers":{"before_loss":true,"claims":null,"max_pending":null,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":1,"every":null,"max_unavailable":0,"min_tasks":0,"on_change":true,"policy":"oldest","progress_timeout":600000,"wait_for_ready":true},"self_reporting":{"busy_timeout":null,"report_timeout":30000,"service":{"max_draining":{"count":4294967295},"max_surge":{"percent":25},"max_unavailable":{"count":0},"min_ready":0,"previous_template":null,"restart_containers":true,"wait_for_reports":true}},"shrink":{"idle":{"timeout":60000}}}},"growing":{"start_timeout":null},"seeing":{"check_all_containers":true,"relist_every":60000},"shrinking":{"drain_timeout":18446744073709551615}}
+cluster: {"grace":30,"latency":2,"nodes":3,"pods-per-node":110,"schedule":16,"start":100,"stop":1000}
+groups: {"workers":{"sidecar":false,"target":3}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
+protections: {"annotations":false,"driver":"outside","fleet":{"busy-timeout":null,"deployment":3,"ends-empty":true,"eviction-timeout":null,"has-proxy":false,"has-standing-budget":false,"interval":7000,"is-single-threaded":false,"max-eviction-timeout":56417,"names-main-container":true,"releases":["good","good","never-listens","good","crashes","never-listens","good","good"],"restarts-containers":true,"sidecar":0,"sigterm-versions":[0,0],"slots":2,"workers":{"pool":{"respawns":false}}},"lifetime":false,"restriction":false,"secrets":true,"shutdown-limit":false}
+happenings:
+  - {"at":8877,"crash":{"back":0,"elsewhere":false}}
+  - {"at":13502,"fleet":{"copy":42}}
+  - {"at":55129,"fleet":"delete"}
+  - {"at":59013,"fleet":"apply"}
+  - {"at":77054,"crash":{"back":0,"elsewhere":false}}
+  - {"at":97554,"fleet":{"container-crash":{"container":24,"is_lasting":false}}}
+  - {"at":107357,"fleet":{"uninstall":{"back":12605,"moves":true}}}
+  - {"at":115927,"fleet":{"drain":[36,42613]}}
+  - {"at":130642,"fleet":{"copy":41}}
+  - {"at":130673,"wish":{"target":{"group":"workers","target":2}}}
+  - {"at":141279,"fleet":{"container-crash":{"container":61,"is_lasting":false}}}
+  - {"at":156219,"fleet":{"copy":21}}
+  - {"at":176968,"fleet":{"drain":[52,13254]}}
+  - {"at":181042,"fleet":{"partition":56954}}
+  - {"at":186640,"fleet":{"reboot":61}}
+  - {"at":190193,"wish":{"target":{"group":"workers","target":4}}}
+  - {"at":197562,"fleet":{"recycled-program":23}}
+  - {"at":209535,"wish":{"target":{"group":"workers","target":4}}}
+  - {"at":214504,"fleet":{"drain":[11,33731]}}
+  - {"at":217626,"fleet":{"copy":43}}
+  - {"at":271827,"fleet":{"uninstall":{"back":50704,"moves":false}}}
+  - {"at":274899,"crash":{"back":52306,"elsewhere":true}}
+  - {"at":294659,"wish":{"target":{"group":"workers","target":3}}}
+  - {"at":297579,"fleet":{"drain":[63,102028]}}

@@ -1,0 +1,37 @@
+# A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE
+format: 1
+seed: 4628267370236291752
+lasts: 300000
+lease: true
+owner: false
+config: {"failing":{"backoff_first":2000,"backoff_max":30000,"quota_retry":2000,"quota_retry_max":30000},"groups":{"workers":{"before_loss":true,"claims":null,"max_pending":null,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":1,"every":null,"max_unavailable":0,"min_tasks":0,"on_change":true,"policy":"oldest","progress_timeout":600000,"wait_for_ready":true},"self_reporting":{"busy_timeout":null,"report_timeout":30000,"service":{"max_draining":{"percent":200},"max_surge":{"percent":25},"max_unavailable":{"count":1},"min_ready":0,"previous_template":null,"restart_containers":true,"wait_for_reports":true}},"shrink":{"idle":{"timeout":60000}}}},"growing":{"start_timeout":null},"seeing":{"check_all_containers":true,"relist_every":60000},"shrinking":{"drain_timeout":18446744073709551615}}
+cluster: {"grace":0,"latency":400,"nodes":3,"pods-per-node":110,"schedule":1,"start":100,"stop":10000}
+groups: {"workers":{"sidecar":false,"target":3}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
+protections: {"annotations":false,"driver":"outside","fleet":{"busy-timeout":null,"deployment":0,"ends-empty":false,"eviction-timeout":null,"has-proxy":false,"has-standing-budget":true,"interval":2000,"is-single-threaded":false,"max-eviction-timeout":35327,"names-main-container":false,"releases":["good","crashes","good","never-listens","never-ready","good","good","good"],"restarts-containers":true,"sidecar":null,"sigterm-versions":[0,0],"slots":2,"workers":{"reporting":2}},"lifetime":false,"restriction":false,"secrets":true,"shutdown-limit":false}
+happenings:
+  - {"at":150,"wish":{"target":{"group":"workers","target":3}}}
+  - {"at":7712,"fleet":{"uninstall":{"back":16105,"moves":true}}}
+  - {"at":28311,"fleet":{"reboot":47}}
+  - {"at":38323,"call":{"fate":{"twice":73120},"verb":"list"}}
+  - {"at":78243,"crash":{"back":0,"elsewhere":false}}
+  - {"at":96758,"fleet":{"drain":[21,48863]}}
+  - {"at":114737,"call":{"fate":{"twice":27564},"verb":"list"}}
+  - {"at":115319,"fleet":{"drain":[16,108598]}}
+  - {"at":126506,"crash":{"back":0,"elsewhere":true}}
+  - {"at":130575,"fleet":{"container-crash":{"container":7,"is_lasting":false}}}
+  - {"at":134331,"fleet":{"spot-notice":9}}
+  - {"at":157391,"crash":{"back":58334,"elsewhere":false}}
+  - {"at":161895,"fleet":{"spot-notice":3}}
+  - {"at":180455,"fleet":{"partition":6659}}
+  - {"at":195486,"fleet":{"drain":[33,53343]}}
+  - {"at":198472,"wish":{"template":{"group":"workers","version":3}}}
+  - {"at":206009,"fleet":{"copy":27}}
+  - {"at":223728,"crash":{"back":0,"elsewhere":false}}
+  - {"at":225515,"fleet":{"drain":[31,73168]}}
+  - {"at":240193,"fleet":"delete"}
+  - {"at":244335,"fleet":"apply"}
+  - {"at":260978,"fleet":{"container-crash":{"container":3,"is_lasting":true}}}
+  - {"at":266202,"fleet":"delete"}
+  - {"at":278526,"wish":{"target":{"group":"workers","target":1}}}
+  - {"at":286598,"fleet":"apply"}

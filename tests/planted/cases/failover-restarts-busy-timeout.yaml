@@ -1,0 +1,29 @@
+# A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE
+format: 1
+seed: 16794059584410699965
+lasts: 300000
+lease: true
+owner: false
+config: {"failing":{"backoff_first":2000,"backoff_max":30000,"quota_retry":2000,"quota_retry_max":30000},"groups":{"workers":{"before_loss":true,"claims":null,"max_pending":null,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":1,"every":null,"max_unavailable":0,"min_tasks":0,"on_change":true,"policy":"oldest","progress_timeout":600000,"wait_for_ready":true},"self_reporting":{"busy_timeout":null,"report_timeout":30000,"service":{"max_draining":{"count":4294967295},"max_surge":{"percent":25},"max_unavailable":{"count":1},"min_ready":0,"previous_template":null,"restart_containers":true,"wait_for_reports":true}},"shrink":{"idle":{"timeout":60000}}}},"growing":{"start_timeout":null},"seeing":{"check_all_containers":true,"relist_every":60000},"shrinking":{"drain_timeout":18446744073709551615}}
+cluster: {"grace":5,"latency":400,"nodes":3,"pods-per-node":110,"schedule":200,"start":8000,"stop":10000}
+groups: {"workers":{"sidecar":false,"target":3}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
+protections: {"annotations":false,"driver":"outside","fleet":{"busy-timeout":54999,"deployment":0,"ends-empty":true,"eviction-timeout":null,"has-proxy":false,"has-standing-budget":false,"interval":2000,"is-single-threaded":false,"max-eviction-timeout":null,"names-main-container":false,"releases":["good","good","good","good","good","good","good","good"],"restarts-containers":true,"sidecar":null,"sigterm-versions":[1,8],"slots":8,"workers":{"reporting":1}},"lifetime":false,"restriction":false,"secrets":true,"shutdown-limit":false}
+happenings:
+  - {"at":14064,"crash":{"back":0,"elsewhere":false}}
+  - {"at":56746,"fleet":{"reboot":54}}
+  - {"at":86734,"fleet":{"container-crash":{"container":11,"is_lasting":true}}}
+  - {"at":112558,"wish":{"target":{"group":"workers","target":0}}}
+  - {"at":113473,"wish":{"template":{"group":"workers","version":1}}}
+  - {"at":127836,"fleet":{"container-crash":{"container":45,"is_lasting":false}}}
+  - {"at":128229,"wish":{"template":{"group":"workers","version":5}}}
+  - {"at":142402,"crash":{"back":0,"elsewhere":true}}
+  - {"at":144437,"wish":{"target":{"group":"workers","target":1}}}
+  - {"at":185598,"wish":{"target":{"group":"workers","target":3}}}
+  - {"at":201411,"wish":{"template":{"group":"workers","version":6}}}
+  - {"at":224971,"wish":{"target":{"group":"workers","target":2}}}
+  - {"at":227664,"fleet":{"recycled-program":16}}
+  - {"at":257060,"watch-stall":null}
+  - {"at":257061,"fleet":{"reboot":36}}
+  - {"at":263883,"fleet":{"container-crash":{"container":40,"is_lasting":false}}}
+  - {"at":299998,"wish":{"target":{"group":"workers","target":2}}}

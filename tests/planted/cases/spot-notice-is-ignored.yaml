@@ -1,0 +1,31 @@
+# A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE
+format: 1
+seed: 3116906546942474321
+lasts: 300000
+lease: true
+owner: false
+config: {"failing":{"backoff_first":2000,"backoff_max":30000,"quota_retry":2000,"quota_retry_max":30000},"groups":{"workers":{"before_loss":true,"claims":null,"max_pending":null,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":1,"every":null,"max_unavailable":0,"min_tasks":0,"on_change":true,"policy":"oldest","progress_timeout":600000,"wait_for_ready":true},"self_reporting":{"busy_timeout":null,"report_timeout":30000,"service":{"max_draining":{"count":1},"max_surge":{"percent":25},"max_unavailable":{"count":0},"min_ready":0,"previous_template":null,"restart_containers":true,"wait_for_reports":true}},"shrink":{"idle":{"timeout":60000}}}},"growing":{"start_timeout":null},"seeing":{"check_all_containers":true,"relist_every":60000},"shrinking":{"drain_timeout":18446744073709551615}}
+cluster: {"grace":30,"latency":400,"nodes":3,"pods-per-node":110,"schedule":1,"start":2000,"stop":50}
+groups: {"workers":{"sidecar":false,"target":3}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
+protections: {"annotations":false,"driver":"outside","fleet":{"busy-timeout":35346,"deployment":0,"ends-empty":true,"eviction-timeout":43579,"has-proxy":true,"has-standing-budget":false,"interval":3000,"is-single-threaded":false,"max-eviction-timeout":null,"names-main-container":false,"releases":["good","never-listens","good","good","good","good","never-listens","good"],"restarts-containers":true,"sidecar":0,"sigterm-versions":[0,0],"slots":2,"workers":"probed"},"lifetime":false,"restriction":false,"secrets":false,"shutdown-limit":false}
+happenings:
+  - {"at":8366,"fleet":{"spot-notice":26}}
+  - {"at":48444,"crash":{"back":0,"elsewhere":false}}
+  - {"at":71253,"fleet":{"partition":41851}}
+  - {"at":96239,"watch-stall":null}
+  - {"at":96240,"fleet":{"reboot":6}}
+  - {"at":103622,"fleet":{"spot-notice":10}}
+  - {"at":105370,"wish":{"target":{"group":"workers","target":1}}}
+  - {"at":117584,"fleet":{"container-crash":{"container":33,"is_lasting":false}}}
+  - {"at":124836,"wish":{"target":{"group":"workers","target":1}}}
+  - {"at":135283,"crash":{"back":9065,"elsewhere":false}}
+  - {"at":147566,"wish":{"target":{"group":"workers","target":0}}}
+  - {"at":158167,"fleet":{"drain":[6,56823]}}
+  - {"at":227804,"fleet":{"reboot":37}}
+  - {"at":253095,"outage":65834}
+  - {"at":258860,"outage":40000}
+  - {"at":259858,"fleet":{"spot-notice":55}}
+  - {"at":262662,"wish":{"template":{"group":"workers","version":0}}}
+  - {"at":264188,"fleet":{"reboot":3}}
+  - {"at":270385,"fleet":{"drain":[1,32263]}}
