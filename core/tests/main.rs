@@ -19,5 +19,6 @@ mod redact;
 mod reporting;
 mod retention;
 mod scenarios;
+mod shutdown_limits;
 mod takeover;
 mod types;

@@ -108,6 +108,9 @@ fn worker_pod(pod: &Pod) -> WorkerPod {
     let mut worker = WorkerPod::default();
     worker.containers = statuses().map(run).collect();
     worker.has_stopped_container = has_stopped_container(pod);
+    let mut conditions = status.conditions.iter();
+    worker.are_containers_ready =
+        conditions.any(|it| it.kind == "ContainersReady" && it.status == "True");
     worker.main = main.map(|name| ContainerId::of(name));
     let has_reporters = annotations.contains_key(labels::HAS_REPORTERS);
     worker.reporters = has_reporters.then(|| reporters.collect());

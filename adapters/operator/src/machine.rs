@@ -109,10 +109,10 @@ impl Machine {
         }
     }
 
-    pub fn configure(self: &Arc<Self>, spec: &Spec) {
+    pub fn set_spec(self: &Arc<Self>, spec: &Spec) {
         self.step(|state, _| {
-            state.operator.configure(spec.for_operator(&self.pods));
-            state.prober.configure(spec);
+            state.operator.on_spec(spec.for_operator(&self.pods));
+            state.prober.set_spec(spec);
             state.spec = spec.clone();
         });
     }

@@ -42,11 +42,11 @@ impl Prober {
             samples,
             ..Self::default()
         };
-        prober.configure(spec);
+        prober.set_spec(spec);
         prober
     }
 
-    pub fn configure(&mut self, spec: &Spec) {
+    pub fn set_spec(&mut self, spec: &Spec) {
         self.probes
             .extend(spec.probe.clone().map(|probe| (spec.template(), probe)));
         self.latest = (spec.probe.clone(), json!(spec.probe));

@@ -159,7 +159,7 @@ impl RunningFleet {
             return Err(error.to_string());
         }
         // The controller runs on this thread, so it creates no pod before this call.
-        self.machine.configure(&spec);
+        self.machine.set_spec(&spec);
         let outgoing = std::mem::replace(&mut self.spec, spec);
         // Creates of the outgoing template may still be retried.
         let kept: Vec<_> = self.spec.templates().chain([outgoing.template()]).collect();

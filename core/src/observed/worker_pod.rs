@@ -18,6 +18,9 @@ pub struct WorkerPod {
     pub containers: Vec<ContainerRun>,
     /// Whether a container or a sidecar that should run does not.
     pub has_stopped_container: bool,
+    /// Whether all containers are ready. The pod is Ready only once its gate is open too.
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub are_containers_ready: bool,
     /// The container that the template names as the worker's.
     pub main: Option<ContainerId>,
     /// The reporters that may have been granted a task, each with the restart count that its

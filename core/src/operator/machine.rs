@@ -112,7 +112,7 @@ impl FleetOperator {
     }
 
     /// Applies an edit of the Fleet.
-    pub fn configure(&mut self, spec: Spec) {
+    pub fn on_spec(&mut self, spec: Spec) {
         let before = Some(self.spec.declared());
         self.extends_sigterm |= sigterm::apply(&mut self.memory.sigterm, before, spec.declared());
         self.memory.probed.extend(spec.probe.map(|_| spec.template));

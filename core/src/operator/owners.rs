@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{
     ExecutorState, Snapshot,
+    plan::Class,
     types::{ExecutorId, Name, Span, Time, Uid},
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -144,12 +145,16 @@ impl Ownership {
         if !is_stored && self.backoff.is_over(now) && outbox.send(write) {
             self.lease_sent = content;
         }
+        // A pod that has not been seen yet may already have a task.
+        let is_unseen = |it: ExecutorState<'_>| {
+            matches!(it.class(), Some(Class::Requested | Class::Created)) && !it.has_ended()
+        };
         let remaining = || {
             let workers = snapshot.executors().map(|(_, worker)| worker);
-            workers.filter(|it| super::is_live(*it) || it.uid().is_none() && !it.has_ended())
+            workers.filter(|it| super::is_live(*it) || is_unseen(*it))
         };
         let are_owned =
-            || remaining().all(|it| it.uid().is_some() && self.change_for(it, true).is_none());
+            || remaining().all(|it| !is_unseen(it) && self.change_for(it, true).is_none());
         let is_over = match self.existence {
             Existence::Present(_) => false,
             Existence::Deleted => remaining().next().is_none(),

@@ -173,7 +173,7 @@ impl Probes {
             .retain(|id, _| snapshot.executor(*id).is_some());
         for (id, state) in snapshot.executors().filter(|(id, it)| is_due(*id, *it)) {
             let worker = self.workers.entry(id).or_default();
-            worker.was_ready |= state.is_pod_ready();
+            worker.was_ready |= has_started(state);
             if Target::of(state).is_some() && !worker.is_in_flight && worker.queued_at.is_none() {
                 worker.queued_at = Some(now);
                 self.queue.push_back(id);
@@ -298,6 +298,12 @@ impl Probes {
     }
 }
 
+/// Returns whether the kubelet considers the worker started. A pod whose gate the operator has failed
+/// to open is not Ready, but its worker may have a task.
+fn has_started(state: ExecutorState<'_>) -> bool {
+    state.is_pod_ready() || state.worker_pod().is_some_and(|it| it.are_containers_ready)
+}
+
 /// Returns whether the worker has ever given a valid answer, also to an earlier operator.
 fn has_answered(state: ExecutorState<'_>) -> bool {
     state.is_registered() || state.worker().recorded.has_reported()
@@ -323,7 +329,7 @@ impl Worker {
     fn record(&mut self, now: Time, state: ExecutorState<'_>, request: &Request, answer: Answer) {
         self.tries_latest ^= !matches!(answer, Answer::Idle | Answer::Busy);
         self.has_responded |= !matches!(answer, Answer::Refused | Answer::Missing);
-        self.was_ready |= state.is_pod_ready();
+        self.was_ready |= has_started(state);
         let run = self.run(&request.target);
         run.has_accepted_drain |= request.drain == Drain::Accepted;
         run.was_asked_to_drain |= request.drain != Drain::NotNeeded;

@@ -148,7 +148,7 @@ impl Simulation {
         };
         if operator.spec != spec {
             operator.spec = spec.clone();
-            operator.machine.configure(spec);
+            operator.machine.on_spec(spec);
         }
         let machine = &mut operator.machine;
         machine.on_fleet(existence, false);

@@ -263,14 +263,18 @@ impl Pod {
                 (status.state.waiting, status.state.terminated) = (Some(waiting.clone()), None);
             }
         }
-        let is_ready = phase == "Running"
-            && codes.is_empty()
-            && self.quality != Quality::NeverReady
-            && self.gate == Some(true);
+        let are_containers_ready =
+            phase == "Running" && codes.is_empty() && self.quality != Quality::NeverReady;
+        let is_ready = are_containers_ready && self.gate == Some(true);
         let condition = |kind: &str, is_true| Condition {
             kind: kind.to_owned(),
             status: if is_true { "True" } else { "False" }.to_owned(),
             ..Condition::default()
+        };
+        let ready = Condition {
+            reason: (are_containers_ready && !is_ready)
+                .then(|| "ReadinessGatesNotReady".to_owned()),
+            ..condition("Ready", is_ready)
         };
         let gate = self.gate.map(|is_open| condition(labels::GATE, is_open));
         PodStatus {
@@ -278,7 +282,7 @@ impl Pod {
             pod_ip: self.address.map(|host| format!("10.0.0.{host}")),
             conditions: gate
                 .into_iter()
-                .chain([condition("Ready", is_ready)])
+                .chain([condition("ContainersReady", are_containers_ready), ready])
                 .collect(),
             container_statuses: statuses,
             ..PodStatus::default()

@@ -1,0 +1,41 @@
+# A busy worker counted as hung, because it never answered a probe, and the operator had failed to open its pod's gate (W1).
+format: 1
+seed: 13192389963226514924
+lasts: 300000
+lease: true
+owner: false
+config: {"failing":{"backoff_first":2000,"backoff_max":30000,"quota_retry":2000,"quota_retry_max":30000},"groups":{"workers":{"before_loss":true,"claims":null,"max_pending":null,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":1,"every":null,"max_unavailable":0,"min_tasks":0,"on_change":true,"policy":"oldest","progress_timeout":600000,"wait_for_ready":true},"self_reporting":{"busy_timeout":null,"report_timeout":30000,"service":{"max_draining":{"count":1},"max_surge":{"percent":25},"max_unavailable":{"count":0},"min_ready":0,"previous_template":null,"restart_containers":false,"wait_for_reports":true}},"shrink":{"idle":{"timeout":60000}}}},"growing":{"start_timeout":null},"seeing":{"check_all_containers":true,"relist_every":60000},"shrinking":{"drain_timeout":18446744073709551615}}
+cluster: {"grace":0,"latency":2,"nodes":3,"pods-per-node":110,"schedule":200,"start":2000,"stop":1000}
+groups: {"workers":{"sidecar":false,"target":3}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
+protections: {"annotations":false,"driver":"outside","fleet":{"busy-timeout":null,"deployment":0,"ends-empty":true,"eviction-timeout":null,"has-proxy":false,"has-standing-budget":false,"interval":2000,"is-single-threaded":true,"max-eviction-timeout":null,"names-main-container":false,"releases":["good","good","good","good","never-ready","good","never-listens","good"],"restarts-containers":false,"sidecar":0,"sigterm-versions":[0,0],"slots":1,"workers":"probed"},"lifetime":false,"restriction":false,"secrets":false,"shutdown-limit":false}
+happenings:
+  - {"at":11822,"wish":{"target":{"group":"workers","target":4}}}
+  - {"at":13460,"fleet":{"container-crash":{"container":30,"is_lasting":true}}}
+  - {"at":22054,"storm":{"lasts":120918,"percent":80}}
+  - {"at":24818,"fleet":{"container-crash":{"container":14,"is_lasting":true}}}
+  - {"at":49599,"fleet":{"container-crash":{"container":42,"is_lasting":false}}}
+  - {"at":55941,"fleet":{"drain":[7,25716]}}
+  - {"at":64720,"fleet":{"drain":[51,43424]}}
+  - {"at":82579,"watch-stall":null}
+  - {"at":105593,"storm":{"lasts":106481,"percent":80}}
+  - {"at":145595,"wish":{"template":{"group":"workers","version":1}}}
+  - {"at":165789,"fleet":{"recycled-program":41}}
+  - {"at":166687,"wish":{"template":{"group":"workers","version":3}}}
+  - {"at":180007,"fleet":{"drain":[31,72964]}}
+  - {"at":190228,"call":{"fate":{"twice":172790},"verb":"create"}}
+  - {"at":194612,"fleet":{"container-crash":{"container":49,"is_lasting":true}}}
+  - {"at":202858,"fleet":{"container-crash":{"container":31,"is_lasting":false}}}
+  - {"at":204209,"wish":{"template":{"group":"workers","version":0}}}
+  - {"at":205721,"pod":{"fate":"stranger-deletes","pod":2}}
+  - {"at":209261,"fleet":{"container-crash":{"container":23,"is_lasting":false}}}
+  - {"at":212760,"crash":{"back":16985,"elsewhere":true}}
+  - {"at":217466,"fleet":{"reboot":60}}
+  - {"at":257194,"wish":{"template":{"group":"workers","version":2}}}
+  - {"at":265553,"fleet":{"recycled-program":59}}
+  - {"at":284295,"wish":{"target":{"group":"workers","target":1}}}
+  - {"at":287356,"fleet":{"drain":[16,10400]}}
+  - {"at":289023,"wish":{"target":{"group":"workers","target":2}}}
+  - {"at":289676,"watch-stall":null}
+  - {"at":297169,"fleet":{"drain":[8,105535]}}
+  - {"at":298733,"wish":{"target":{"group":"workers","target":1}}}

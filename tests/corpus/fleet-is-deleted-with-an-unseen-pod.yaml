@@ -1,0 +1,34 @@
+# The operator removed a deleted Fleet's Lease while it had not yet seen a pod, whose task was interrupted (W1).
+format: 1
+seed: 16037297698470495138
+lasts: 300000
+lease: true
+owner: false
+config: {"failing":{"backoff_first":2000,"backoff_max":30000,"quota_retry":2000,"quota_retry_max":30000},"groups":{"workers":{"before_loss":true,"claims":null,"max_pending":null,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":1,"every":null,"max_unavailable":0,"min_tasks":0,"on_change":true,"policy":"oldest","progress_timeout":600000,"wait_for_ready":true},"self_reporting":{"busy_timeout":null,"report_timeout":30000,"service":{"max_draining":{"count":1},"max_surge":{"percent":25},"max_unavailable":{"count":1},"min_ready":0,"previous_template":null,"restart_containers":false,"wait_for_reports":true}},"shrink":{"idle":{"timeout":60000}}}},"growing":{"start_timeout":null},"seeing":{"check_all_containers":true,"relist_every":60000},"shrinking":{"drain_timeout":18446744073709551615}}
+cluster: {"grace":0,"latency":5,"nodes":3,"pods-per-node":110,"schedule":16,"start":100,"stop":10000}
+groups: {"workers":{"sidecar":false,"target":3}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
+protections: {"annotations":false,"driver":"outside","fleet":{"busy-timeout":null,"deployment":0,"ends-empty":false,"eviction-timeout":null,"has-proxy":false,"has-standing-budget":false,"interval":7000,"is-single-threaded":true,"max-eviction-timeout":null,"names-main-container":false,"releases":["good","never-listens","never-ready","good","good","crashes","good","good"],"restarts-containers":false,"sidecar":null,"sigterm-versions":[0,0],"slots":1,"workers":"probed"},"lifetime":false,"restriction":false,"secrets":false,"shutdown-limit":false}
+happenings:
+  - {"at":17575,"fleet":{"drain":[62,13048]}}
+  - {"at":26221,"crash":{"back":0,"elsewhere":false}}
+  - {"at":44000,"fleet":"delete"}
+  - {"at":55502,"fleet":{"uninstall":{"back":1745,"moves":false}}}
+  - {"at":83158,"fleet":"apply"}
+  - {"at":85774,"crash":{"back":25201,"elsewhere":true}}
+  - {"at":95998,"fleet":{"partition":28275}}
+  - {"at":104678,"fleet":"descheduler"}
+  - {"at":124403,"fleet":{"spot-notice":34}}
+  - {"at":126653,"wish":{"target":{"group":"workers","target":2}}}
+  - {"at":156900,"wish":{"template":{"group":"workers","version":6}}}
+  - {"at":162342,"fleet":"restore"}
+  - {"at":168799,"wish":{"target":{"group":"workers","target":1}}}
+  - {"at":176129,"fleet":{"drain":[18,21245]}}
+  - {"at":176521,"crash":{"back":0,"elsewhere":true}}
+  - {"at":200340,"fleet":{"container-crash":{"container":6,"is_lasting":false}}}
+  - {"at":203014,"watch-stall":null}
+  - {"at":203015,"fleet":{"reboot":32}}
+  - {"at":218500,"fleet":{"container-crash":{"container":38,"is_lasting":false}}}
+  - {"at":245590,"fleet":{"spot-notice":60}}
+  - {"at":290477,"fleet":"delete"}
+  - {"at":295228,"fleet":{"drain":[63,32566]}}
