@@ -47,8 +47,8 @@ failed-timer-is-not-replaced:
   mix: company
   edits:
     - file: core/src/fleet/owner/expiry.rs
-      text: "if problem.is_some() || state == TimerState::Finished {"
-      becomes: "if PLANTED && problem.is_some() { self.timer.iter_mut().for_each(|it| it.read_at = Some(Time::NEVER)); } else if problem.is_some() || state == TimerState::Finished {"
+      text: "if problem.is_some() && !is_needed || state == TimerState::Finished {"
+      becomes: "if PLANTED && problem.is_some() { self.timer.iter_mut().for_each(|it| it.read_at = Some(Time::NEVER)); } else if problem.is_some() && !is_needed || state == TimerState::Finished {"
 
 owned-by-the-old-pod:
   rule: LIVE-3

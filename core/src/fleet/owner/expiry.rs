@@ -423,7 +423,9 @@ impl Expiry {
         let is_attached =
             (self.attachment.as_ref()).is_some_and(|it| it.timer == timer.stored.reference);
         (self.timer, self.waits_for_quota) = (Some(timer), false);
-        if problem.is_some() || state == TimerState::Finished {
+        // A shortened timer is extended until it is detached, because that may be refused.
+        let is_needed = is_attached && problem == Some(SHORTENED);
+        if problem.is_some() && !is_needed || state == TimerState::Finished {
             self.discard_timer();
             if is_attached {
                 self.detach_now(now);
