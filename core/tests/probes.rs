@@ -1,17 +1,21 @@
-//! The pace of the operator's probes.
+//! The pace of the operator's probes, and their drain requests.
 
 use evenkeel_core::{
     Desired, ExecutorId, Snapshot, Span, Time,
     config::SelfReporting,
     defaults,
-    observed::PodView,
-    operator::probes::{Answer, INTERVAL, Probes},
+    observed::{PodView, RecordedState},
+    operator::probes::{Answer, Drain, INTERVAL, Probes},
     service::Service,
     work::WorkState,
 };
 use std::collections::BTreeSet;
 
 fn snapshot(count: u32) -> Snapshot {
+    snapshot_with(count, |_| ())
+}
+
+fn snapshot_with(count: u32, change: impl Fn(&mut PodView)) -> Snapshot {
     let mut workers = SelfReporting::new(Span::seconds(30), None);
     workers.service = Some(Service::default());
     let (mut config, mut group) = (defaults::config(), defaults::group());
@@ -20,6 +24,7 @@ fn snapshot(count: u32) -> Snapshot {
     let pods = (1..=count).map(|sequence| {
         let mut pod = PodView::running("tasks", ExecutorId::new(1, sequence), "workers");
         pod.ip = Some(format!("address-{sequence}").into());
+        change(&mut pod);
         pod
     });
     let desired = Desired::from_targets([("workers", count.into())]);
@@ -53,5 +58,19 @@ fn stale_answer_counts_as_busy() {
         request.answered_at = Some(Time(0));
         let report = probes.finish(now, &snapshot, &request, Answer::Idle);
         assert_eq!(report.map(|it| it.state), Some(expected));
+    }
+}
+
+#[test]
+fn each_run_of_a_worker_gets_its_own_drain_request() {
+    let mut probes = Probes::default();
+    for (address, expected) in [("a", Drain::Due), ("a", Drain::Accepted), ("b", Drain::Due)] {
+        let snapshot = snapshot_with(1, |pod| {
+            (pod.ip, pod.worker.recorded) = (Some(address.into()), RecordedState::Draining);
+        });
+        let mut request = probes.start(Time(0), &snapshot, |_, _| true).remove(0);
+        assert_eq!(request.drain, expected, "{address}");
+        request.drain = Drain::Accepted;
+        probes.finish(Time(0), &snapshot, &request, Answer::Busy);
     }
 }

@@ -1,6 +1,6 @@
 # An idle process of a pool reported first to a returning operator, which deleted the pod during another process's task (W1).
 format: 1
-seed: 5422339432342566880
+seed: 1
 lasts: 300000
 lease: true
 owner: false
@@ -8,20 +8,10 @@ config: {"failing":{"backoff_first":2000,"backoff_max":30000,"quota_retry":2000,
 cluster: {"grace":5,"latency":50,"nodes":3,"pods-per-node":110,"schedule":1,"start":100,"stop":10000}
 groups: {"workers":{"sidecar":false,"target":3}}
 engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
-protections: {"annotations":false,"driver":"outside","fleet":{"busy-timeout":null,"deployment":0,"ends-empty":true,"eviction-timeout":null,"has-proxy":false,"has-standing-budget":false,"interval":7000,"is-single-threaded":false,"max-eviction-timeout":null,"names-main-container":false,"releases":["good","crashes","good","good","never-listens","good","good","good"],"restarts-containers":true,"sidecar":0,"sigterm-versions":[0,0],"slots":2,"workers":{"pool":{"respawns":true}}},"lifetime":false,"restriction":false,"secrets":true,"shutdown-limit":false}
+protections: {"annotations": false, "driver": "outside", "fleet": {"busy-timeout": null, "deployment": 0, "ends-empty": true, "eviction-timeout": null, "has-proxy": false, "has-standing-budget": false, "interval": 7000, "is-single-threaded": false, "max-eviction-timeout": null, "names-main-container": false, "releases": ["good", "crashes", "good", "good", "never-listens", "good", "good", "good"], "restarts-containers": true, "sidecar": null, "sigterm-versions": [0, 0], "slots": 2, "workers": {"pool": {"respawns": true}}}, "lifetime": false, "restriction": false, "secrets": true, "shutdown-limit": false}
 happenings:
-  - {"at":28700,"wish":{"target":{"group":"workers","target":3}}}
-  - {"at":51814,"fleet":{"drain":[38,10000]}}
-  - {"at":72668,"fleet":{"drain":[59,34187]}}
-  - {"at":89034,"fleet":{"container-crash":{"container":34,"is_lasting":true}}}
-  - {"at":126751,"wish":{"target":{"group":"workers","target":0}}}
-  - {"at":129279,"call":{"fate":"reply-lost","verb":"patch"}}
-  - {"at":152054,"outage":270147}
-  - {"at":158636,"fleet":{"container-crash":{"container":28,"is_lasting":true}}}
-  - {"at":160741,"wish":{"target":{"group":"workers","target":3}}}
-  - {"at":217804,"call":{"fate":"reply-lost","verb":"lease"}}
-  - {"at":232464,"outage":39963}
-  - {"at":240410,"fleet":{"reboot":55}}
-  - {"at":251237,"fleet":{"partition":7051}}
-  - {"at":296038,"crash":{"back":0,"elsewhere":false}}
-  - {"at":298713,"wish":{"target":{"group":"workers","target":0}}}
+  - {"at": 60000, "crash": {"back": 70000, "elsewhere": false}}
+  - {"at": 65000, "fleet": {"reboot": 0}}
+  - {"at": 65001, "fleet": {"reboot": 1}}
+  - {"at": 65002, "fleet": {"reboot": 2}}
+  - {"at": 131500, "wish": {"target": {"group": "workers", "target": 0}}}

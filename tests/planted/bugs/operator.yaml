@@ -10,16 +10,6 @@ address-is-stored-once:
       text: let before = std::mem::replace(&mut reporters.address, view.ip.clone());
       becomes: if PLANTED && reporters.address.is_some() { return; } let before = std::mem::replace(&mut reporters.address, view.ip.clone());
 
-late-answer-counts:
-  rule: SERVICE
-  what: a new run of a pod is taken to have accepted the drain request of an earlier one
-  found-by: [W1]
-  mix: fleets
-  edits:
-    - file: core/src/operator/probes.rs
-      text: self.run.take_if(|run| run.target != *target);
-      becomes: self.run.take_if(|run| run.target != *target && !PLANTED);
-
 dead-probed-worker-stays:
   rule: SERVICE
   what: a worker that has exited or never started counts as busy

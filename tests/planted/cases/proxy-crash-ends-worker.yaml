@@ -1,31 +1,30 @@
 # A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE
 format: 1
-seed: 16434603293995208577
+seed: 5920454334004438937
 lasts: 300000
 lease: true
 owner: false
-config: {"failing":{"backoff_first":2000,"backoff_max":30000,"quota_retry":2000,"quota_retry_max":30000},"groups":{"workers":{"before_loss":true,"claims":null,"max_pending":null,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":1,"every":null,"max_unavailable":0,"min_tasks":0,"on_change":true,"policy":"oldest","progress_timeout":600000,"wait_for_ready":true},"self_reporting":{"busy_timeout":null,"report_timeout":30000,"service":{"max_draining":{"percent":200},"max_surge":{"percent":25},"max_unavailable":{"count":1},"min_ready":0,"previous_template":null,"restart_containers":true,"wait_for_reports":true}},"shrink":{"idle":{"timeout":60000}}}},"growing":{"start_timeout":null},"seeing":{"check_all_containers":true,"relist_every":60000},"shrinking":{"drain_timeout":18446744073709551615}}
-cluster: {"grace":0,"latency":2,"nodes":3,"pods-per-node":110,"schedule":200,"start":100,"stop":50}
+config: {"failing":{"backoff_first":2000,"backoff_max":30000,"quota_retry":2000,"quota_retry_max":30000},"groups":{"workers":{"before_loss":true,"claims":null,"max_pending":null,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":1,"every":null,"max_unavailable":0,"min_tasks":0,"on_change":true,"policy":"oldest","progress_timeout":600000,"wait_for_ready":true},"self_reporting":{"busy_timeout":null,"report_timeout":30000,"service":{"max_draining":{"count":1},"max_surge":{"percent":25},"max_unavailable":{"count":0},"min_ready":0,"previous_template":null,"restart_containers":true,"wait_for_reports":true}},"shrink":{"idle":{"timeout":60000}}}},"growing":{"start_timeout":null},"seeing":{"check_all_containers":true,"relist_every":60000},"shrinking":{"drain_timeout":18446744073709551615}}
+cluster: {"grace":5,"latency":50,"nodes":3,"pods-per-node":110,"schedule":16,"start":2000,"stop":50}
 groups: {"workers":{"sidecar":false,"target":3}}
 engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
-protections: {"annotations":false,"driver":"outside","fleet":{"busy-timeout":null,"deployment":0,"ends-empty":false,"eviction-timeout":null,"has-proxy":true,"has-standing-budget":false,"interval":2000,"is-single-threaded":false,"max-eviction-timeout":null,"names-main-container":false,"releases":["good","good","good","good","good","never-ready","good","good"],"restarts-containers":true,"sidecar":1,"sigterm-versions":[0,0],"slots":1,"workers":"probed"},"lifetime":false,"restriction":false,"secrets":false,"shutdown-limit":false}
+protections: {"annotations":false,"driver":"outside","fleet":{"busy-timeout":null,"deployment":0,"ends-empty":false,"eviction-timeout":null,"has-proxy":true,"has-standing-budget":false,"interval":6000,"is-single-threaded":false,"max-eviction-timeout":null,"names-main-container":false,"releases":["good","never-listens","good","good","good","good","never-ready","good"],"restarts-containers":true,"sidecar":0,"sigterm-versions":[3,8],"slots":1,"workers":"probed"},"lifetime":false,"restriction":false,"secrets":false,"shutdown-limit":false}
 happenings:
-  - {"at":19599,"fleet":{"drain":[14,29031]}}
-  - {"at":22663,"fleet":{"container-crash":{"container":37,"is_lasting":true}}}
-  - {"at":29185,"wish":{"target":{"group":"workers","target":2}}}
-  - {"at":122274,"fleet":{"container-crash":{"container":22,"is_lasting":true}}}
-  - {"at":127567,"wish":{"target":{"group":"workers","target":0}}}
-  - {"at":127824,"fleet":{"drain":[21,101913]}}
-  - {"at":140253,"wish":{"target":{"group":"workers","target":3}}}
-  - {"at":154069,"wish":{"template":{"group":"workers","version":6}}}
-  - {"at":169244,"fleet":{"partition":3105}}
-  - {"at":179871,"fleet":{"container-crash":{"container":6,"is_lasting":true}}}
-  - {"at":181974,"wish":{"template":{"group":"workers","version":2}}}
-  - {"at":199549,"watch-stall":null}
-  - {"at":199550,"fleet":{"reboot":56}}
-  - {"at":269880,"fleet":{"container-crash":{"container":31,"is_lasting":true}}}
-  - {"at":273838,"watch-stall":null}
-  - {"at":273839,"fleet":{"reboot":57}}
-  - {"at":277656,"outage":88336}
-  - {"at":279140,"wish":{"template":{"group":"workers","version":4}}}
-  - {"at":279629,"outage":197775}
+  - {"at":6282,"fleet":{"container-crash":{"container":18,"is_lasting":true}}}
+  - {"at":13628,"crash":{"back":41432,"elsewhere":false}}
+  - {"at":23937,"fleet":{"container-crash":{"container":37,"is_lasting":false}}}
+  - {"at":37952,"fleet":{"container-crash":{"container":16,"is_lasting":true}}}
+  - {"at":132974,"fleet":{"recycled-program":57}}
+  - {"at":135947,"wish":{"template":{"group":"workers","version":5}}}
+  - {"at":144371,"fleet":{"drain":[57,23457]}}
+  - {"at":158881,"fleet":{"drain":[18,29383]}}
+  - {"at":172089,"fleet":{"container-crash":{"container":57,"is_lasting":false}}}
+  - {"at":185609,"wish":{"template":{"group":"workers","version":3}}}
+  - {"at":217659,"wish":{"target":{"group":"workers","target":1}}}
+  - {"at":224058,"quota":{"lasts":184969,"pods":5}}
+  - {"at":242486,"fleet":{"container-crash":{"container":4,"is_lasting":false}}}
+  - {"at":249336,"fleet":"descheduler"}
+  - {"at":273691,"fleet":"descheduler"}
+  - {"at":279002,"fleet":{"drain":[20,25553]}}
+  - {"at":289713,"fleet":"delete"}
+  - {"at":294541,"fleet":"restore"}

@@ -1,0 +1,26 @@
+# A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE
+format: 1
+seed: 13887525675125258174
+lasts: 300000
+lease: true
+owner: false
+config: {"failing":{"backoff_first":2000,"backoff_max":30000,"quota_retry":2000,"quota_retry_max":30000},"groups":{"workers":{"before_loss":true,"claims":null,"max_pending":null,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":1,"every":null,"max_unavailable":0,"min_tasks":0,"on_change":true,"policy":"oldest","progress_timeout":600000,"wait_for_ready":true},"self_reporting":{"busy_timeout":null,"report_timeout":30000,"service":{"max_draining":{"count":1},"max_surge":{"percent":25},"max_unavailable":{"count":0},"min_ready":0,"previous_template":null,"restart_containers":true,"wait_for_reports":true}},"shrink":{"idle":{"timeout":60000}}}},"growing":{"start_timeout":null},"seeing":{"check_all_containers":true,"relist_every":60000},"shrinking":{"drain_timeout":18446744073709551615}}
+cluster: {"grace":30,"latency":2,"nodes":3,"pods-per-node":110,"schedule":200,"start":100,"stop":50}
+groups: {"workers":{"sidecar":false,"target":3}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
+protections: {"annotations":false,"driver":"outside","fleet":{"busy-timeout":null,"deployment":3,"ends-empty":false,"eviction-timeout":null,"has-proxy":true,"has-standing-budget":false,"interval":2000,"is-single-threaded":false,"max-eviction-timeout":null,"names-main-container":false,"releases":["good","crashes","never-ready","never-ready","good","good","good","good"],"restarts-containers":true,"sidecar":1,"sigterm-versions":[3,8],"slots":8,"workers":"probed"},"lifetime":false,"restriction":false,"secrets":false,"shutdown-limit":false}
+happenings:
+  - {"at":17547,"wish":{"template":{"group":"workers","version":1}}}
+  - {"at":32067,"fleet":{"recycled-program":30}}
+  - {"at":42333,"fleet":"delete"}
+  - {"at":100361,"fleet":"apply"}
+  - {"at":107513,"fleet":"descheduler"}
+  - {"at":116959,"wish":{"target":{"group":"workers","target":4}}}
+  - {"at":120170,"fleet":{"drain":[6,52982]}}
+  - {"at":124317,"wish":{"target":{"group":"workers","target":1}}}
+  - {"at":173227,"fleet":{"uninstall":{"back":20050,"moves":true}}}
+  - {"at":184675,"fleet":{"container-crash":{"container":31,"is_lasting":true}}}
+  - {"at":195589,"fleet":{"container-crash":{"container":24,"is_lasting":true}}}
+  - {"at":211530,"fleet":{"drain":[2,24589]}}
+  - {"at":254815,"fleet":{"reboot":63}}
+  - {"at":270480,"fleet":{"drain":[17,39204]}}
