@@ -1,7 +1,7 @@
 # A test case for evenkeel-sim. Run it with: evenkeel-sim replay FILE
 format: 1
 seed: 5738020935003828380
-lasts: 300501
+lasts: 363501
 lease: true
 owner: false
 config: {"engine":"none","jitter":false,"seed":2782533129}
@@ -12,3 +12,4 @@ protections: {"annotations":false,"driver":"outside","lifetime":true,"restrictio
 absurd: true
 happenings:
   - {"admission":{"admission":{"time-to-live":30000},"lasts":965582,"subject":"jobs"},"at":147000}
+  - {"at":261000,"credentials-expire":996040}
