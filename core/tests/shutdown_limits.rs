@@ -14,11 +14,12 @@ fn abandon(lease: &LeaseResult) -> (Abandoned, u64) {
         shutdown: Some(Shutdown::Delete),
         ..DesiredChange::default()
     });
-    let mut events = vec![shutdown.into(), Event::LimitShutdown(Span::AUTO)];
+    let mut events = vec![Event::LimitShutdown(Span::AUTO), shutdown.into()];
     for second in 0..1000 {
         let now = Time(second * 1000);
-        events.insert(0, Input::Wake.into());
-        while let Some(event) = events.pop() {
+        events.push(Input::Wake.into());
+        // Each response takes a second.
+        for event in std::mem::take(&mut events) {
             fleet.observe(now, event);
             loop {
                 let input = fleet.next_input();
