@@ -330,6 +330,8 @@ impl<'a> Planner<'a> {
         let hold = summary.state.active_hold(self.gate.now);
         let by_gate = self.gate.blocking_reason();
         let stopped = by_gate.or(self.stopped.map(|reason| (reason, None)));
+        // The agenda does not revisit a group when its hold ends during a block of the whole fleet.
+        let hold = hold.filter(|_| stopped.is_none());
         // The group competes for creates, or has a block of its own.
         if stopped.is_none() {
             self.visits[index].growth = Growth::Limited;

@@ -1,0 +1,46 @@
+# A group's hold ended while the whole fleet was throttled, and a restored controller gave its wake-up another reason (S12).
+format: 1
+seed: 13281608061811250789
+lasts: 1403690
+lease: true
+owner: false
+config: {"groups":{"b":{"before_loss":false,"claims":{"bytes":1073741824,"class":null,"reuse":true,"wait":false},"max_pending":null,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":2,"every":null,"max_unavailable":0,"min_tasks":0,"on_change":false,"policy":{"outlier":"gc"},"progress_timeout":60000,"wait_for_ready":true},"shrink":"asked"}},"growing":{"api_retry_max":2000,"avoid_nodes":{"after":1,"lasts":60000,"most":1},"image_pull_timeout":600000,"max_in_flight":2,"register_timeout":60000},"other_groups":{"before_loss":false,"replace":"after_termination","roll":{"at_once":2,"policy":"lowest_id"},"shrink":{"idle":{"timeout":5000}}},"seed":1397481880,"seeing":{"relist_every":60000}}
+cluster: {"grace":30,"latency":5,"nodes":3,"pods-per-node":110,"schedule":16,"start":2000,"stop":1000}
+groups: {"a":{"sidecar":false,"target":0},"b":{"sidecar":false,"target":3}}
+engine: {"drains-after":60000,"idle":true,"long-tasks":true,"registers-after":5000,"releases-excess":false}
+protections: {"annotations":false,"driver":"outside","lifetime":true,"restriction":true,"secrets":true,"shutdown-limit":false}
+happenings:
+  - {"at":0,"crash":{"back":600000,"elsewhere":false}}
+  - {"at":205000,"wish":{"target":{"group":"a","target":1}}}
+  - {"at":995000,"wish":{"remove":"a"}}
+  - {"at":1003000,"storm":{"lasts":48493,"percent":10}}
+  - {"at":1006000,"outage":48535}
+  - {"at":1020000,"wish":{"target":{"group":"b","target":0}}}
+  - {"at":1033000,"deny":{"lasts":239494,"verb":"list"}}
+  - {"at":1064000,"storm":{"lasts":40000,"percent":30}}
+  - {"at":1067000,"wish":{"target":{"group":"a","target":2}}}
+  - {"at":1079000,"wish":{"template":{"group":"a","version":2}}}
+  - {"at":1081000,"call":{"fate":{"throttled":15000},"verb":"claim"}}
+  - {"at":1115000,"storm":{"lasts":25023,"percent":30}}
+  - {"at":1121000,"report":{"pod":171,"report":{"disrupted":null}}}
+  - {"at":1138000,"report":{"pod":185,"report":"release"}}
+  - {"at":1140000,"wish":{"template":{"group":"a","version":2}}}
+  - {"at":1140000,"wish":{"target":{"group":"b","target":2}}}
+  - {"admission":{"admission":"refuses","lasts":600000,"subject":"secrets"},"at":1140000}
+  - {"at":1143000,"wish":{"template":{"group":"a","version":2}}}
+  - {"at":1159000,"outage":81334}
+  - {"at":1166000,"late-engine":{"by":29889,"lasts":196893}}
+  - {"at":1166000,"crash":{"back":20000,"elsewhere":false}}
+  - {"at":1244000,"storm":{"lasts":177059,"percent":30}}
+  - {"at":1246000,"node-lost":{"back":254648,"node":5}}
+  - {"at":1260000,"report":{"pod":50,"report":"busy"}}
+  - {"at":1272000,"replica-lag":{"by":19372,"lasts":233444}}
+  - {"at":1279000,"call":{"fate":{"throttled":null},"verb":"list"}}
+  - {"at":1279000,"call":{"fate":{"throttled":1000},"verb":"watch"}}
+  - {"at":1279000,"replica-lag":{"by":14948,"lasts":109248}}
+  - {"at":1286000,"pause":30896}
+  - {"at":1306000,"pause":224327}
+  - {"at":1333000,"wish":{"remove":"b"}}
+  - {"at":1340000,"crash":{"back":1000,"elsewhere":true}}
+  - {"at":1346000,"stranger":{"executor":{"ahead":0,"group":"a","sequence":1000816}}}
+  - {"at":1358000,"report":{"pod":32,"report":{"metric":{"name":"memory","value":268435456}}}}
