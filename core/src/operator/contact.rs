@@ -101,8 +101,13 @@ impl Contact {
     ) -> Option<Habit> {
         self.heard_at = now;
         let reporter = report.source.reporter();
+        let known = self.programs.get_mut(&reporter);
         let is_late = |it: &Program| report.sequence < it.sequence && now < it.at.after(SILENCE);
-        if self.programs.get(&reporter).is_some_and(is_late) {
+        if let Some(program) = known.filter(|it| is_late(it)) {
+            // The report may instead come from a restart that the watch has not shown yet.
+            if report.state == WorkState::Busy {
+                program.state = WorkState::Busy;
+            }
             return None;
         }
         let before = self.programs.remove(&reporter);
