@@ -77,13 +77,16 @@ impl Case for TestCase {
         ];
         for group in self.groups.keys().cloned() {
             let (a, b, c, d) = (group.clone(), group.clone(), group.clone(), group);
-            simplifications.push(Box::new(move |case| {
-                case.groups.remove(&a);
-                case.config.groups.remove(&a);
-            }));
-            simplifications.push(Box::new(move |case| {
-                case.config.groups.remove(&b);
-            }));
+            // A Fleet is its one group, with that group's config.
+            if self.protections.fleet.is_none() {
+                simplifications.push(Box::new(move |case| {
+                    case.groups.remove(&a);
+                    case.config.groups.remove(&a);
+                }));
+                simplifications.push(Box::new(move |case| {
+                    case.config.groups.remove(&b);
+                }));
+            }
             simplifications.push(Box::new(move |case| {
                 if let Some(spec) = case.groups.get_mut(&c) {
                     spec.target /= 2;

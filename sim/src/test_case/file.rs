@@ -58,6 +58,9 @@ impl TestCase {
         debug_assert_eq!(file.format, FORMAT);
         let config = case_file::config::deserialize(file.config)
             .map_err(|error| ParseError(error.to_string()))?;
+        if file.protections.fleet.is_some() && file.groups.len() != 1 {
+            return Err(ParseError("a Fleet must have exactly one group".to_owned()));
+        }
         let case = Self {
             seed: file.seed,
             config,
