@@ -208,7 +208,7 @@ impl Simulation {
         for (id, _) in fleet
             .pods
             .iter()
-            .filter(|(_, it)| has_pools && it.address.is_none())
+            .filter(|(_, it)| has_pools && it.quality == Quality::Good && it.address.is_none())
         {
             let _ = self
                 .world

@@ -208,6 +208,10 @@ impl Simulation {
             .expect("an operator")
             .takeover;
         let (replicas, stored) = &mut fleet.deployment;
+        // Without a stored step or a ready worker, the user may have scaled the Deployment down.
+        if capacity.ready == 0 && stored.is_none_or(|it| it.scaled_to.is_none()) {
+            fleet.plan.deployment = *replicas;
+        }
         let (_, write) = scaler.advance(now, (progress, *stored), *replicas, Some(capacity));
         if stores {
             *stored = Some(*progress);

@@ -7,11 +7,11 @@
 //!   is collected after a driver has left its executors.
 //! - **S28**: once Jobs have worked for a while, a steady driver's executors have a timer that ends
 //!   within 10 minutes.
-//! - **S29**: a new driver announces no executor whose owner was already gone.
+//! - **S29**: a new driver announces no executor whose owner, chosen by a driver, was already gone.
 //! - **S30**: a driver that runs has warned before its executors expire.
 //! - **S31**: the requests for the owner slow down, and leave no pile of timers.
 
-use crate::{simulation::Simulation, test_case::DriverPlace};
+use crate::{invariants::SECOND_OWNER, simulation::Simulation, test_case::DriverPlace};
 use evenkeel::fake::Subject;
 use evenkeel::{
     api::{labels, pod::Pod},
@@ -73,7 +73,8 @@ pub(in crate::simulation) struct DriverHistory {
 impl DriverHistory {
     pub fn new(world: &World) -> Self {
         let is_doomed = |pod: &&Pod| match &pod.metadata.owner_references[..] {
-            [owner] => {
+            // A driver has no permission to read an owner that a webhook has added.
+            [owner] if owner.uid != SECOND_OWNER => {
                 !world.has_owner(&owner.uid) && pod.metadata.labels.contains_key(labels::FLEET)
             }
             _ => false,
