@@ -48,6 +48,8 @@ pub const SAMPLED_RUN: &str = "evenkeel.dev/sampled-run";
 pub const RESTARTS: &str = "evenkeel.dev/restarts-containers";
 /// The annotation that is `true` on a pod that the operator has created for a template with a probe.
 pub const PROBED: &str = "evenkeel.dev/probed";
+/// The annotation that is `true` on a pod that the operator has created under `drainBy: SIGTERM`.
+pub const DRAINS_ON_SIGTERM: &str = "evenkeel.dev/drains-on-sigterm";
 /// The readiness gate that is false while a service's worker drains, and the annotation of a pod that
 /// has this gate.
 pub const GATE: &str = "evenkeel.dev/takes-tasks";

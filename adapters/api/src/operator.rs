@@ -92,6 +92,9 @@ pub fn complete(pod: &mut Value, fleet: &str, new: &NewPod) {
     if new.is_probed {
         metadata["annotations"][labels::PROBED] = "true".into();
     }
+    if new.drains_on_sigterm {
+        metadata["annotations"][labels::DRAINS_ON_SIGTERM] = "true".into();
+    }
     if let Some(url) = new.url {
         metadata["annotations"][labels::REPORTS_TO] = format!("{:016x}", url.0).into();
     }

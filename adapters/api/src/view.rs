@@ -135,7 +135,7 @@ fn phase(text: &str) -> Phase {
 }
 
 /// Returns the condition of the given type if its status is `True`.
-fn true_condition<'a>(pod: &'a Pod, kind: &str) -> Option<&'a Condition> {
+pub(crate) fn true_condition<'a>(pod: &'a Pod, kind: &str) -> Option<&'a Condition> {
     pod.status
         .conditions
         .iter()

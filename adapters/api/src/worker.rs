@@ -4,7 +4,7 @@ use super::{
     labels,
     operator::is_fleet_owner,
     pod::{ContainerStatus, Metadata, Pod},
-    view::main_container,
+    view::{main_container, true_condition},
 };
 use evenkeel_core::{
     Time,
@@ -108,13 +108,12 @@ fn worker_pod(pod: &Pod) -> WorkerPod {
     let mut worker = WorkerPod::default();
     worker.containers = statuses().map(run).collect();
     worker.has_stopped_container = has_stopped_container(pod);
-    let mut conditions = status.conditions.iter();
-    worker.are_containers_ready =
-        conditions.any(|it| it.kind == "ContainersReady" && it.status == "True");
+    worker.are_containers_ready = true_condition(pod, "ContainersReady").is_some();
     worker.main = main.map(|name| ContainerId::of(name));
     let has_reporters = annotations.contains_key(labels::HAS_REPORTERS);
     worker.reporters = has_reporters.then(|| reporters.collect());
     worker.is_probed = annotations.contains_key(labels::PROBED);
+    worker.drains_on_sigterm = annotations.contains_key(labels::DRAINS_ON_SIGTERM);
     worker.token_digest = annotations
         .get(labels::TOKEN_DIGEST)
         .map(|it| (**it).into());

@@ -28,6 +28,9 @@ pub struct WorkerPod {
     pub reporters: Option<BTreeMap<Reporter, u32>>,
     /// Whether the pod was created for a template with a probe.
     pub is_probed: bool,
+    /// Whether the pod was created for a template whose workers finish their tasks on SIGTERM.
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub drains_on_sigterm: bool,
     /// The digest of the pod's token, if the pod reads that token from a Secret.
     pub token_digest: Option<Name>,
     /// Whether a container cannot start because that Secret does not exist.

@@ -122,6 +122,8 @@ pub struct Owners {
 pub struct NewPod {
     /// Whether the worker is probed, and so takes tasks without asking.
     pub is_probed: bool,
+    /// Whether the worker finishes its tasks on SIGTERM.
+    pub drains_on_sigterm: bool,
     /// Whether node autoscalers may evict the pod.
     pub allows_evictions: bool,
     /// The address to which the worker reports.

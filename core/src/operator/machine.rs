@@ -11,7 +11,7 @@ use super::{
     protection::Protection,
     retention::RecentTemplates,
     sigterm,
-    worker::{Recording, Worker, lacks_drain_label, wanted_gate},
+    worker::{Recording, Worker, lacks_drain_record, wanted_gate},
     writes::Outbox,
 };
 use crate::{
@@ -187,6 +187,7 @@ impl FleetOperator {
     pub fn new_pod(&self, template: u64, has_controller: bool) -> NewPod {
         NewPod {
             is_probed: self.memory.probed.contains(&template),
+            drains_on_sigterm: self.memory.sigterm.contains(&template),
             allows_evictions: self.spec.method == Method::Webhook,
             url: self.spec.url,
             owners: self.ownership.owners(has_controller),
@@ -290,19 +291,19 @@ impl FleetOperator {
         self.send_probes(snapshot, requests);
     }
 
-    /// Returns whether a chosen worker's drain request has to wait for its label. Without that, the
+    /// Returns whether a chosen worker's drain request has to wait for its record. Without that, the
     /// next controller would keep a worker that takes no more tasks.
-    fn awaits_drain_label(&self, snapshot: &Snapshot, id: ExecutorId) -> bool {
+    fn awaits_drain_record(&self, snapshot: &Snapshot, id: ExecutorId) -> bool {
         let is_sent = self
             .workers
             .get(&id)
-            .is_some_and(|it| it.has_sent_drain_label);
-        !is_sent && snapshot.executor(id).is_some_and(lacks_drain_label)
+            .is_some_and(|it| it.has_sent_drain_record);
+        !is_sent && snapshot.executor(id).is_some_and(lacks_drain_record)
     }
 
     fn send_probes(&mut self, snapshot: &Snapshot, requests: Vec<probes::Request>) {
         for mut request in requests {
-            if self.awaits_drain_label(snapshot, request.executor) {
+            if self.awaits_drain_record(snapshot, request.executor) {
                 request.drain = probes::Drain::NotNeeded;
             }
             let sampled_run = self
@@ -351,9 +352,10 @@ impl FleetOperator {
             worker.owners_backoff.on_written(now, result);
             worker.is_handed_over = owners.fleet.is_none() && *result == Written::Done;
         }
-        let labels_drain = patch.state == Some(RecordedState::Draining)
+        let records_drain = (patch.state == Some(RecordedState::Draining)
+            || matches!(patch.draining_since, Some(Some(_))))
             && matches!(result, Written::Done | Written::Refused(_))
-            && !std::mem::replace(&mut worker.has_sent_drain_label, true);
+            && !std::mem::replace(&mut worker.has_sent_drain_record, true);
         if *result == Written::Done {
             worker.is_annotated |= patch.allows_evictions.is_some();
             if patch.state.is_some() {
@@ -366,7 +368,7 @@ impl FleetOperator {
                 Written::Done | Written::Outdated => None,
             };
         }
-        if labels_drain && !self.memory.probed.is_empty() {
+        if records_drain && !self.memory.probed.is_empty() {
             self.chosen.insert(patch.executor);
             self.request_poll();
         }
@@ -463,7 +465,7 @@ impl FleetOperator {
             self.outbox.push(Command::Release(Vec::from_iter(released)));
         }
         let mut chosen = std::mem::take(&mut self.chosen);
-        chosen.retain(|id| !self.awaits_drain_label(snapshot, *id));
+        chosen.retain(|id| !self.awaits_drain_record(snapshot, *id));
         self.start_probes(now, snapshot, |id, _| is_periodic || chosen.contains(&id));
         if self.workers.values().all(|it| it.is_annotated) || self.spec.protects_busy {
             self.memory.allows_evictions = self.allows_evictions();
@@ -598,6 +600,12 @@ impl FleetOperator {
     /// Records which templates report, and forgets those that have long been unused.
     fn update_memory(&mut self, now: Time, snapshot: &Snapshot) {
         let live = || snapshot.executors().filter(|(_, it)| !it.has_ended());
+        // An operator may have created pods, and ended before it had stored their template.
+        let declared = live()
+            .filter(|(_, it)| it.worker_pod().is_some_and(|pod| pod.drains_on_sigterm))
+            .map(|(_, worker)| worker.template());
+        let unknown = Vec::from_iter(declared.filter(|it| !self.knows_template(*it)));
+        self.memory.sigterm.extend(unknown);
         let in_spec = self
             .spec
             .previous_template

@@ -41,8 +41,8 @@ pub(super) struct Worker {
     pub sampled_run: Option<u32>,
     /// The last patch that a report has waited for, and what has become of it.
     pub recorded: Option<(Patch, Recording)>,
-    /// Whether the server has stored or refused the label `draining`.
-    pub has_sent_drain_label: bool,
+    /// Whether the server has stored or refused the record of the drain.
+    pub has_sent_drain_record: bool,
     /// Whether the annotations for node autoscalers are known to be current.
     pub is_annotated: bool,
     /// Whether the Fleet's Lease has become the pod's controller.
@@ -66,10 +66,11 @@ fn reported_state(worker: ExecutorState<'_>) -> Option<RecordedState> {
     })
 }
 
-/// Returns whether a worker is draining, and its label does not say so yet.
-pub(super) fn lacks_drain_label(worker: ExecutorState<'_>) -> bool {
-    let draining = RecordedState::Draining;
-    reported_state(worker) == Some(draining) && worker.worker().recorded != draining
+/// Returns whether a worker is draining, and its pod does not say so yet.
+pub(super) fn lacks_drain_record(worker: ExecutorState<'_>) -> bool {
+    let is_recorded = worker.worker().recorded == RecordedState::Draining
+        || (worker.worker_pod()).is_some_and(|it| it.draining_since.is_some());
+    worker.leaves_by().is_some() && !leaves_at_once(worker) && !is_recorded
 }
 
 /// Returns whether the pod has never recorded a task, so that it is deleted without a drain. A patch
@@ -110,7 +111,7 @@ impl Worker {
             drain: None,
             sampled_run: None,
             recorded: None,
-            has_sent_drain_label: false,
+            has_sent_drain_record: false,
             is_annotated: !is_adopted,
             is_handed_over: false,
             owners_backoff: Backoff::default(),

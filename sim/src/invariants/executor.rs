@@ -155,6 +155,12 @@ pub struct ExecutorRecord {
     /// Whether the pod belongs to a Fleet. W1 checks the end of its drain against its real tasks.
     #[serde(skip)]
     pub(super) has_operator: bool,
+    /// Whether a container of a Fleet's pod has ended for good. The pod is drained, and ends later.
+    #[serde(skip)]
+    pub(super) has_lost_container: bool,
+    /// The template that the label of a Fleet's pod names.
+    #[serde(skip)]
+    pub(super) labeled_template: Option<u64>,
     /// Whether the engine reported the executor as idle.
     pub idle: bool,
     /// Whether the controller has decided to delete the executor.
@@ -267,10 +273,14 @@ impl ExecutorRecord {
         if let Some(pod) = &view.worker_pod {
             // SERVICE: the pod records an eviction and an earlier operator's drain. A worker is also
             // replaced if one of its containers has ended for good.
-            let has_lost_container = pod.has_stopped_container && view.worker.restarts.is_none();
+            self.has_lost_container |= pod.has_stopped_container
+                && view.worker.restarts.is_none()
+                && view.phase == Phase::Running;
             self.released |= view.worker.evicted
                 || view.worker.recorded == RecordedState::Draining
-                || has_lost_container && view.phase == Phase::Running;
+                || pod.draining_since.is_some()
+                || self.has_lost_container;
+            self.labeled_template = view.labels.template;
             self.registered |= view.worker.recorded.has_reported() && view.phase == Phase::Running;
         }
     }

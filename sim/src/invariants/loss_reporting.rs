@@ -109,8 +109,7 @@ impl Invariant for LossReporting {
         }
         // Check the cause against the termination that the controller observed, and afterward
         // against the actual termination.
-        // SERVICE: a Fleet's pod that has lost a container is drained, and ends later.
-        let deletion_decided = record.marked_for_deletion || record.has_operator && record.released;
+        let deletion_decided = record.marked_for_deletion || record.has_lost_container;
         let observed_end = record.end.as_ref().filter(|_| !record.end_unconfirmed);
         match observed_end {
             Some(End::Failed { exit_code }) if !deletion_decided && !record.disrupted => {

@@ -83,6 +83,7 @@ fn check_release(
         .iter()
         .filter(|(id, other)| other.group == *group && other.may_stay() && !released.contains(id));
     let target = model.groups.get(group).map_or(0, |spec| spec.target);
+    let template = model.groups.get(group).map(|spec| spec.template);
     let service = config.service(group);
     let max_unavailable = service.map_or(roll.max_unavailable.into(), |it| it.unavailable(target));
     let mut ready = 0;
@@ -95,9 +96,10 @@ fn check_release(
         if other.queued.possibly {
             return Ok(());
         }
-        // A Fleet's Ready pod may count without a report, as a Deployment's does.
-        ready +=
-            u64::from(other.pod_ready.possibly && (is_registered(other) || other.has_operator));
+        // SERVICE: only a worker that replaces others must have reported.
+        let needs_no_report = (other.labeled_template)
+            .is_some_and(|it| Some(it) != template || other.displaced.possibly);
+        ready += u64::from(other.pod_ready.possibly && (is_registered(other) || needs_no_report));
     }
     if ready < target.saturating_sub(max_unavailable) {
         return violated(format!(

@@ -211,9 +211,9 @@ impl Reducer<'_> {
             self.change(id, |_, it| it.extra_mut().worker.service.adopted_at = at);
         }
         // SERVICE: the worker may have received `stop`, so no other must be chosen in its place.
-        if view.worker.recorded == RecordedState::Draining
-            && self.config.fleet_policy().tracks_workers()
-        {
+        let is_draining = view.worker.recorded == RecordedState::Draining
+            || (view.worker_pod.as_ref()).is_some_and(|it| it.draining_since.is_some());
+        if is_draining && self.config.fleet_policy().tracks_workers() {
             self.release(id, Why::Shrink2, Cause::Shrunk);
         }
         self.sync_lifecycle(id);

@@ -1,0 +1,33 @@
+# A worker accepted its drain request before its first answer, and the next operator kept it (W2).
+format: 1
+seed: 13530121996964841666
+lasts: 300000
+lease: true
+owner: false
+config: {"failing":{"backoff_first":2000,"backoff_max":30000,"quota_retry":2000,"quota_retry_max":30000},"groups":{"workers":{"before_loss":true,"claims":null,"max_pending":null,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":1,"every":null,"max_unavailable":0,"min_tasks":0,"on_change":true,"policy":"oldest","progress_timeout":600000,"wait_for_ready":true},"self_reporting":{"busy_timeout":null,"report_timeout":30000,"service":{"max_draining":{"percent":200},"max_surge":{"percent":25},"max_unavailable":{"count":0},"min_ready":0,"previous_template":null,"restart_containers":true,"wait_for_reports":true}},"shrink":{"idle":{"timeout":60000}}}},"growing":{"start_timeout":null},"seeing":{"check_all_containers":true,"relist_every":60000},"shrinking":{"drain_timeout":18446744073709551615}}
+cluster: {"grace":0,"latency":400,"nodes":3,"pods-per-node":110,"schedule":1,"start":2000,"stop":1000}
+groups: {"workers":{"sidecar":false,"target":3}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
+protections: {"annotations":false,"driver":"outside","fleet":{"busy-timeout":null,"deployment":3,"ends-empty":true,"eviction-timeout":null,"has-proxy":false,"has-standing-budget":false,"interval":2000,"is-single-threaded":false,"max-eviction-timeout":null,"names-main-container":false,"releases":["good","good","crashes","never-ready","crashes","good","good","good"],"restarts-containers":true,"sidecar":0,"sigterm-versions":[0,0],"slots":8,"workers":"probed"},"lifetime":false,"restriction":false,"secrets":false,"shutdown-limit":false}
+happenings:
+  - {"at":6296,"fleet":{"spot-notice":9}}
+  - {"at":6388,"crash":{"back":0,"elsewhere":false}}
+  - {"at":11441,"fleet":"delete"}
+  - {"at":18129,"fleet":"apply"}
+  - {"at":30673,"fleet":{"container-crash":{"container":60,"is_lasting":true}}}
+  - {"at":42768,"fleet":"restore"}
+  - {"at":62774,"fleet":{"reboot":4}}
+  - {"at":79090,"wish":{"template":{"group":"workers","version":4}}}
+  - {"at":126055,"fleet":{"uninstall":{"back":17450,"moves":true}}}
+  - {"at":150242,"fleet":{"recycled-program":10}}
+  - {"at":159757,"fleet":{"container-crash":{"container":49,"is_lasting":false}}}
+  - {"at":170034,"wish":{"target":{"group":"workers","target":3}}}
+  - {"at":195879,"fleet":"delete"}
+  - {"at":196171,"fleet":"delete"}
+  - {"at":221474,"fleet":{"container-crash":{"container":61,"is_lasting":false}}}
+  - {"at":232603,"fleet":{"container-crash":{"container":30,"is_lasting":true}}}
+  - {"at":238767,"fleet":"apply"}
+  - {"at":253062,"fleet":"apply"}
+  - {"at":279108,"fleet":{"container-crash":{"container":12,"is_lasting":true}}}
+  - {"at":287472,"fleet":{"container-crash":{"container":61,"is_lasting":false}}}
+  - {"at":287771,"fleet":"delete"}

@@ -1,0 +1,34 @@
+# An operator ended before it had stored that a template drains by SIGTERM, and the next one waited for its workers (W3).
+format: 1
+seed: 16056510595680585267
+lasts: 300000
+lease: true
+owner: false
+config: {"failing":{"backoff_first":2000,"backoff_max":30000,"quota_retry":2000,"quota_retry_max":30000},"groups":{"workers":{"before_loss":true,"claims":null,"max_pending":null,"more_memory_timeout":300000,"replace":"at_once","resize":null,"roll":{"at_once":1,"every":null,"max_unavailable":0,"min_tasks":0,"on_change":true,"policy":"oldest","progress_timeout":600000,"wait_for_ready":true},"self_reporting":{"busy_timeout":null,"report_timeout":30000,"service":{"max_draining":{"count":4294967295},"max_surge":{"percent":25},"max_unavailable":{"count":0},"min_ready":0,"previous_template":null,"restart_containers":true,"wait_for_reports":true}},"shrink":{"idle":{"timeout":60000}}}},"growing":{"start_timeout":null},"seeing":{"check_all_containers":true,"relist_every":60000},"shrinking":{"drain_timeout":18446744073709551615}}
+cluster: {"grace":0,"latency":2,"nodes":3,"pods-per-node":110,"schedule":16,"start":8000,"stop":10000}
+groups: {"workers":{"sidecar":false,"target":3}}
+engine: {"drains-after":2000,"idle":false,"registers-after":1000,"releases-excess":true}
+protections: {"annotations":false,"driver":"outside","fleet":{"busy-timeout":null,"deployment":3,"ends-empty":true,"eviction-timeout":null,"has-proxy":false,"has-standing-budget":false,"interval":4000,"is-single-threaded":false,"max-eviction-timeout":null,"names-main-container":false,"releases":["good","good","good","good","good","good","never-listens","good"],"restarts-containers":true,"sidecar":null,"sigterm-versions":[0,8],"slots":2,"workers":"probed"},"lifetime":false,"restriction":false,"secrets":false,"shutdown-limit":false}
+happenings:
+  - {"at":9531,"quota":{"lasts":87251,"pods":5}}
+  - {"at":12263,"wish":{"template":{"group":"workers","version":2}}}
+  - {"at":29600,"watch-stall":null}
+  - {"at":29601,"fleet":{"reboot":1}}
+  - {"at":52049,"wish":{"target":{"group":"workers","target":4}}}
+  - {"at":53915,"crash":{"back":0,"elsewhere":false}}
+  - {"at":81304,"fleet":{"reboot":51}}
+  - {"at":87991,"crash":{"back":0,"elsewhere":false}}
+  - {"at":110339,"fleet":{"drain":[0,98889]}}
+  - {"at":119747,"fleet":{"container-crash":{"container":56,"is_lasting":true}}}
+  - {"at":132947,"fleet":"delete"}
+  - {"at":137675,"wish":{"template":{"group":"workers","version":5}}}
+  - {"at":141697,"fleet":{"partition":45082}}
+  - {"at":161068,"fleet":"apply"}
+  - {"at":161335,"fleet":{"uninstall":{"back":35566,"moves":false}}}
+  - {"at":191846,"wish":{"template":{"group":"workers","version":0}}}
+  - {"at":217438,"quota":{"lasts":115816,"pods":0}}
+  - {"at":223051,"fleet":"restore"}
+  - {"at":264540,"crash":{"back":0,"elsewhere":true}}
+  - {"at":273477,"fleet":{"uninstall":{"back":17614,"moves":false}}}
+  - {"at":278126,"fleet":{"container-crash":{"container":54,"is_lasting":false}}}
+  - {"at":298764,"wish":{"target":{"group":"workers","target":0}}}
