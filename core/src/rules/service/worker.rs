@@ -194,7 +194,11 @@ impl Executor {
             Some(at) => earliest.max(at.after(workers.report_timeout)),
             None => earliest,
         };
-        if self.is_silent() && !self.is_registered() {
+        let says_busy = self.reporters().is_some_and(|it| !it.are_idle());
+        if self.is_silent()
+            && !self.is_registered()
+            && !(says_busy && config.expects_unasked_tasks())
+        {
             return Some(earliest);
         }
         let as_a_whole = || self.pod_without_task_at(notified_at, workers.report_timeout);
