@@ -19,6 +19,8 @@
 //!   `maxUnavailable` more workers may leave.
 //! - A Fleet that is deleted and applied again may adopt its pods and roll them out, where a
 //!   Deployment replaces all of them at once.
+//! - For 30 s after a Fleet's controller has started, a drained pod with a sidecar keeps its place on a
+//!   full node. The sidecar may have a worker that took a task while no operator answered.
 //! - A Fleet that is deleted while no operator is installed interrupts its tasks.
 
 mod nodes;
@@ -114,9 +116,12 @@ async fn run(seeds: &[u64]) -> Vec<u64> {
         .await;
     let incidents = incidents(seeds[0] / BATCH, LENGTH);
     for step in 0..LENGTH + 3 {
-        batch
-            .apply(step, incidents.get(step).copied().flatten())
-            .await;
+        let incident = incidents.get(step).copied().flatten();
+        batch.apply(step, incident).await;
+        // The next operator's start must not use up the time for its creates.
+        if incident.is_some() {
+            batch.settle(check_all).await;
+        }
         batch.settle(check_all).await;
         while batch.wave().await {
             batch.settle(|trial, _| trial.compare_pods()).await;

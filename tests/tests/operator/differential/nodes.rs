@@ -181,6 +181,7 @@ impl Nodes {
                 has_changed |= serve(pod).await;
             } else if self.workers_report && pod.is_working() {
                 has_changed |= report(cluster, pod).await;
+                has_changed |= self.capacity < usize::MAX && pod.is_stopping && pod.task == 0;
             }
         }
         has_changed || !before.is_empty()
