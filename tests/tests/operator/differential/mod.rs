@@ -19,6 +19,8 @@
 //!   `maxUnavailable` more workers may leave.
 //! - A Fleet that is deleted and applied again may adopt its pods and roll them out, where a
 //!   Deployment replaces all of them at once.
+//! - A restore drops the Fleet's status, and with it the previous template. Until a release works, a
+//!   Fleet that was rolling out can then replace no outdated worker, where a ReplicaSet can.
 //! - For 30 s after a Fleet's controller has started, a drained pod with a sidecar keeps its place on a
 //!   full node. The sidecar may have a worker that took a task while no operator answered.
 //! - A Fleet that is deleted while no operator is installed interrupts its tasks.

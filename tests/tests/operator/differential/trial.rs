@@ -31,6 +31,8 @@ pub struct Trial {
     /// Whether the Fleet may finish its rollout later, because it was scaled out in the meantime. It
     /// starts the additional workers from the previous template, since the new one may yet fail.
     may_lag: bool,
+    /// Whether the Fleet was restored during its rollout, and so lacks the previous template.
+    lacks_previous_template: bool,
     /// When the Fleet began to move its workers off a drained node, if it is still lagging.
     moving_since: Option<Instant>,
     /// The states so far, for the message of a failure.
@@ -65,6 +67,7 @@ impl Trial {
             releases: vec![(0, Quality::Good)],
             waves: None,
             may_lag: false,
+            lacks_previous_template: false,
             moving_since: None,
             log: Vec::new(),
             sequence,
@@ -157,6 +160,7 @@ impl Trial {
                 self.moving_since.get_or_insert_with(Instant::now);
             }
             Step::Reapply(_) => self.may_lag |= self.is_rolling(&self.sides[1]),
+            Step::Restore => self.lacks_previous_template |= self.is_rolling(&self.sides[1]),
             Step::Release(quality) => self.releases.push((index, quality)),
             Step::Rollback if self.releases.len() > 1 => drop(self.releases.pop()),
             _ => {}
@@ -215,6 +219,7 @@ impl Trial {
         let is_due = !has_changed && !self.is_rolling(&self.sides[0]);
         let is_moving = self.moving_since.is_some();
         self.may_lag &= !is_due && (is_moving || self.is_rolling(&self.sides[1]));
+        self.lacks_previous_template &= !is_due;
         self.moving_since = self.moving_since.filter(|_| self.may_lag);
         has_changed
     }
@@ -238,10 +243,13 @@ impl Trial {
         if has_waited && count(fleet, |pod| !pod.is_started && !pod.is_deleting) > 0 {
             min_available = min_available.saturating_sub(self.replicas - min_available);
         }
-        let needed = match self.may_lag {
+        let mut needed = match self.may_lag {
             true => ready[0].min(min_available),
             false => ready[0],
         };
+        if self.lacks_previous_template {
+            needed = needed.min(count(fleet, Pod::is_ready));
+        }
         let is_outdated = |pod: &Pod| pod.version != version && !pod.is_deleting;
         let is_rolled_out = updated[0] == self.replicas && !self.is_rolling(deployment);
         let still_work = count(fleet, |pod| {
