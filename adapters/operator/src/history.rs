@@ -51,7 +51,9 @@ impl History {
         if !is_new_template {
             return;
         }
-        if workers == Workers::None || parse(&self.previous)["template"] == spec["template"] {
+        if matches!(workers, Workers::None | Workers::Earlier)
+            || parse(&self.previous)["template"] == spec["template"]
+        {
             self.previous.clear();
         } else if workers == Workers::MostlyOutgoing || self.previous.is_empty() {
             self.previous = outgoing;
@@ -96,6 +98,7 @@ mod tests {
             ("c", Workers::Other, json!(null)),
             ("e", Workers::Other, json!("c")),
             ("f", Workers::None, json!(null)),
+            ("g", Workers::Earlier, json!(null)),
         ] {
             history.accept(&json!({"replicas": 3, "template": template}), workers);
             assert_eq!(parse(&history.accepted), json!({"template": template}));

@@ -164,6 +164,11 @@ impl Config {
         self.rules_version >= 5
     }
 
+    /// MOVE: unavailable outdated workers kept the room that displaced ones needed.
+    pub(crate) fn removes_obstructing_workers(&self) -> bool {
+        self.rules_version >= 5
+    }
+
     /// SERVICE: `busy_timeout` limited only the drains of scale-ins and rollouts.
     pub(crate) fn limits_every_service_drain(&self) -> bool {
         self.rules_version >= 5

@@ -229,6 +229,11 @@ impl FleetOperator {
             _ if ready(self.spec.template) > self.spec.previous_template.map_or(0, ready) => {
                 Workers::MostlyOutgoing
             }
+            _ if self.spec.previous_template.is_none()
+                && current().any(|(_, it)| it.is_pod_ready()) =>
+            {
+                Workers::Earlier
+            }
             _ => Workers::Other,
         })
     }
@@ -241,6 +246,8 @@ pub enum Workers {
     None,
     /// More of them are Ready with the outgoing template than with the previous one.
     MostlyOutgoing,
+    /// All Ready ones have an earlier template whose spec is lost, as after a restore.
+    Earlier,
     /// It has others.
     Other,
 }

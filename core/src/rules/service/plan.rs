@@ -34,6 +34,8 @@ pub(crate) struct Rollout {
     pub updated_excess: u64,
     /// MOVE: the part of `updated_excess` that only makes room for displaced workers.
     pub yielding: u64,
+    /// MOVE: outdated workers that the floor needs only once the displaced ones have left.
+    pub obstructing: u64,
     /// The part of `updated_excess` that only the ceiling requires.
     pub above_ceiling: u64,
     /// Workers to create from the previous template, because the floor needs them.
@@ -72,6 +74,7 @@ impl Rollout {
                     .max(outdated.saturating_sub(target)),
                 updated_excess,
                 yielding: 0,
+                obstructing: 0,
                 above_ceiling: 0,
                 outdated_missing,
                 updated_missing: missing - outdated_missing,
@@ -80,7 +83,8 @@ impl Rollout {
             });
         }
         let available = progress.updated_available(service, tally);
-        let outdated_excess = outdated.saturating_sub(floor.saturating_sub(available.into()));
+        let kept = floor.saturating_sub(available.into());
+        let outdated_excess = outdated.saturating_sub(kept);
         // A new worker that is briefly unavailable, or not available yet, must not bring an outdated
         // one back.
         let serving = (available + tally.updated_settling).max(progress.most_available);
@@ -97,6 +101,10 @@ impl Rollout {
             outdated_excess,
             updated_excess: surplus.max(yielding),
             yielding: yielding.saturating_sub(surplus),
+            obstructing: (outdated + u64::from(tally.displaced))
+                .saturating_sub(kept)
+                .min(outdated)
+                - outdated_excess,
             above_ceiling: surplus - updated.saturating_sub(target),
             outdated_missing,
             updated_missing: target.saturating_sub(updated).min(room - outdated_missing),
@@ -175,12 +183,30 @@ impl Planner<'_> {
         self.remove_displaced(summary, service);
         // Any other removal makes room too, so the next plan decides whether more is needed.
         if let Some(rollout) = summary.rollout
-            && rollout.yielding > 0
             && self.planned_removals() == removals
         {
-            self.remove_updated(summary, rollout.updated_excess);
+            self.remove_obstructing(summary, rollout);
+            if rollout.yielding > 0 && self.planned_removals() == removals {
+                self.remove_updated(summary, rollout.updated_excess);
+            }
         }
         true
+    }
+
+    /// MOVE: removes unavailable outdated workers that hold the room for the replacements of displaced
+    /// ones. A worker of the previous template stays, because it would be created again.
+    fn remove_obstructing(&mut self, summary: &GroupSummary<'_>, rollout: Rollout) {
+        let (config, now) = (self.config, self.gate.now);
+        let obstructs = |it: &Executor| {
+            it.outdated
+                && !it.is_displaced()
+                && Some(it.template) != rollout.previous_template
+                && Usefulness::of(it, config, now) <= Usefulness::Unavailable
+        };
+        if config.removes_obstructing_workers() {
+            let victims = self.least_useful(summary, rollout.obstructing, obstructs);
+            self.remove_workers(summary, victims, Why::Roll);
+        }
     }
 
     fn planned_removals(&self) -> usize {

@@ -16,7 +16,7 @@
 //!   cannot delay, because no controller knows yet whether the new template works.
 //! - With `surviveDrains`, the Fleet moves its workers within `maxUnavailable`, where a drain
 //!   replaces all of the Deployment's at once. If a replacement still has no node after 30 s,
-//!   `maxUnavailable` more workers may leave.
+//!   `maxUnavailable` more workers may leave. On full nodes, the others wait for room.
 //! - A Fleet that is deleted and applied again may adopt its pods and roll them out, where a
 //!   Deployment replaces all of them at once.
 //! - A restore drops the Fleet's status, and with it the previous template. Until a release works, a

@@ -216,7 +216,9 @@ impl Trial {
             has_changed |= side.wave(cluster).await;
         }
         // The Fleet must have caught up once nothing changes any more.
-        let is_due = !has_changed && !self.is_rolling(&self.sides[0]);
+        let waits_for_room = count(&self.sides[1], |pod| pod.is_on_drained_node) > 0
+            && count(&self.sides[1], |pod| !pod.is_started) > 0;
+        let is_due = !has_changed && !waits_for_room && !self.is_rolling(&self.sides[0]);
         let is_moving = self.moving_since.is_some();
         self.may_lag &= !is_due && (is_moving || self.is_rolling(&self.sides[1]));
         self.lacks_previous_template &= !is_due;
