@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Stored data: the operator adopts the Fleets and pods that the operator of each release has created.
+# Stored data: the operator adopts the Fleets and pods that the operator of each release has created, and the
+# driver adopts the processes of version 0.3.0.
 source .ci/lib/common.sh
 source .ci/lib/chart.sh
 
@@ -20,6 +21,7 @@ EVENKEEL_RELEASED_BIN=$copy/target/debug/evenkeel cargo test --locked -p evenkee
 git -C "$copy" checkout -q --force f200a8c4
 (cd "$copy" && cargo build --locked --package evenkeel-cli)
 export EVENKEEL_RELEASED_BIN=$copy/target/debug/evenkeel
+cargo test --locked -p evenkeel-cli --test command -- upgrade_replaces_no_process
 prepare_chart_tests
 chart_tests -k released
 [ -x target/helm3/bin/helm ] || micromamba create -q -y -p "$PWD/target/helm3" -c conda-forge 'kubernetes-helm<4'

@@ -32,6 +32,7 @@ run_tutorial() {
       fi
       if [ -n "${SPARK_HOME-}" ]; then follow_on_node spark; else with_spark 4.3.0 follow_on_node spark; fi
       ;;
+    quick-start) tests/tutorials/run.py docs/quick-start.md ;;
     *) follow "$1" ;;
   esac
 }
@@ -39,7 +40,7 @@ run_tutorial() {
 [ -n "${EVENKEEL_BIN-}" ] || use_release_binary
 
 failed=()
-for name in ${TUTORIALS:-dask pool rust fleet spark}; do
+for name in ${TUTORIALS:-quick-start dask pool rust fleet spark}; do
   # Bash would ignore `set -e` in the subshell if it were the operand of `||`.
   set +e
   (set -e; run_tutorial "$name")

@@ -2,7 +2,9 @@
 //!
 //! An in-memory API store handles revisions, watches, preconditions and graceful deletion.
 //! This module acts as the node: it runs each pod's single container as a real process, without
-//! shell interpretation of its command, and writes its output to a file.
+//! shell interpretation of its command, and writes its output to a file. The process inherits this
+//! program's directory and variables, except for Evenkeel's own. If it fails, its log stays for an
+//! hour.
 //!
 //! To stop a pod, it sends `SIGTERM` to the main process. If that process neither handles nor
 //! ignores the signal, as with a plain shell script, its children receive it too. Once all signaled

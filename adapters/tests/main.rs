@@ -37,6 +37,7 @@ mod running_tasks;
 mod shutdown_on_fake;
 mod skip;
 mod stalls_on_fake;
+mod stand_in;
 mod targets_on_fake;
 mod tasks_on_fake;
 mod upgrade;

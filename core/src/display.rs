@@ -201,9 +201,10 @@ pub fn truncate_end(text: &str) -> String {
     }
 }
 
-/// Returns the end of `text` as one line of limited length.
+/// Returns the end of `text` as one line of limited length, in which `|` separates its lines.
 pub fn end(text: &str) -> String {
-    let line = one_line(text);
+    let lines = text.lines().map(one_line).filter(|line| !line.is_empty());
+    let line = Vec::from_iter(lines).join(" | ");
     match line.char_indices().nth_back(MAX_LINE_CHARS) {
         None => line,
         Some((before, first)) => format!("…{}", &line[before + first.len_utf8()..]),

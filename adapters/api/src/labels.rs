@@ -66,7 +66,8 @@ pub const ROLLED: &str = "evenkeel.dev/rolled-at";
 /// The annotation that, if `true`, starts a process in its own working directory.
 pub const OWN_FOLDER: &str = "evenkeel.dev/own-folder";
 /// The annotation that selects the environment variables that a process inherits from its driver:
-/// `all`, or a comma-separated list of names.
+/// `all`, or a comma-separated list of names in addition to `PATH`, `HOME`, `USER`, `LANG`, `TMPDIR`
+/// and `TZ`. Without it, a process inherits all variables, unless it belongs to a pool.
 pub const INHERIT_ENV: &str = "evenkeel.dev/inherit-env";
 /// The annotation that names the volume of the executor's claim, if it is not
 /// [the default](crate::claim::VOLUME) (CLAIM).

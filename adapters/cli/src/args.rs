@@ -40,7 +40,7 @@ Examples:
   evenkeel run fleet.yaml --cluster process
 
   # Serve the HTTP control API, for engines in any language
-  evenkeel run fleet.yaml --listen 127.0.0.1:7370
+  evenkeel run fleet.yaml --listen 127.0.0.1:7370 --external-engine
 
   # Print only the final summary, as JSON
   evenkeel run fleet.yaml --format json | jq 'select(.type == \"summary\")'
@@ -70,9 +70,10 @@ Reloading:
 
 Engine:
   With `engine: registering`, this command acts as the engine: it registers
-  each running executor and confirms each drain. With --listen, your engine
-  does this over HTTP instead. The API is described at /openapi.json, and
-  Prometheus metrics are served at /metrics.
+  each running executor and confirms each drain. With --external-engine, your
+  engine does this over HTTP instead. With only --listen, the command waits 10
+  seconds for an engine's first report, and stands in until there is one. The
+  API is described at /openapi.json, and metrics are served at /metrics.
 
 Output:
   A terminal shows a live view; set NO_COLOR to disable colors. Otherwise, one
@@ -368,6 +369,10 @@ pub struct RunArgs {
     /// address]
     #[arg(long, value_name = "URL", requires = "listen")]
     pub advertise: Option<String>,
+    /// Leave registering executors and confirming drains to a client of the control API [default:
+    /// from a client's first report on]
+    #[arg(long, requires = "listen")]
+    pub external_engine: bool,
     /// File containing the bearer token that control API clients must send, or - for standard
     /// input
     #[arg(long, value_name = "FILE", requires = "listen", value_parser = path_parser())]

@@ -108,6 +108,19 @@ fn request_is_repeated_with_its_id_receipt_and_cursor() {
 }
 
 #[test]
+fn variables_are_not_sent_to_a_pool_on_another_machine() {
+    // The pool's port is local and belongs to this user, as with an SSH tunnel.
+    let pool = ScriptedPool::start(&[]);
+    let reserved = RESERVED.replace("{}", r#"{},"host":"elsewhere""#);
+    let (first, open) = pool.respond("hires", 200, &[&reserved]);
+    pool.respond("executors/1-1/start", 204, &[]);
+    drop(open);
+    let resumed = pool.hires(200, &[COMPLETED]);
+    assert!(first["caller"].is_null() && resumed["caller"].is_null());
+    assert_eq!(pool.finish().0, 0);
+}
+
+#[test]
 fn requeued_executor_is_forgotten() {
     let pool = ScriptedPool::start(&[]);
     let requeued = r#"{"notice":"requeued","executor":"1-1","message":"no confirmation"}"#;

@@ -18,12 +18,16 @@ mod import_fields;
 mod import_mistakes;
 mod import_operators;
 mod kit;
+#[cfg(target_os = "linux")]
+mod local_workers;
 mod logging;
 mod manage;
 mod many_groups;
 mod names;
 mod pool;
 mod pool_access;
+#[cfg(target_os = "linux")]
+mod pool_callers;
 #[cfg(target_os = "linux")]
 mod pool_sharing;
 #[cfg(target_os = "linux")]

@@ -260,7 +260,10 @@ fn process_gets_its_groups_directory_and_environment() {
     };
     let here = dir.canonicalize().expect("a directory");
     let [default, own, all] = ["usual", "own", "all"].map(read_output);
-    assert_eq!(default[..3], [&*here.display().to_string(), "", ""]);
+    assert_eq!(
+        default[..3],
+        [&*here.display().to_string(), "canary", "drivers"]
+    );
     assert_eq!(own[1..3], ["canary", ""]);
     assert_eq!(all[1..3], ["canary", "its"]);
     let numbers = BTreeSet::from([&default, &own, &all].map(|lines| lines[3].as_str()));

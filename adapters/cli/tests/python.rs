@@ -39,6 +39,7 @@ fn a_python_engine_loses_no_call_with_its_executors() {
     drop(listener);
     let run = Command::new(env!("CARGO_BIN_EXE_evenkeel"))
         .args(["run", "examples/python/pool.yaml", "--listen", &address])
+        .arg("--external-engine")
         .arg("--state")
         .arg(state.path())
         .current_dir(ROOT)

@@ -18,6 +18,8 @@ pub use super::{
     tally::{Summary, Tally, seconds},
     view::{RunInfo, RunView},
 };
+pub use evenkeel_http::peer::is_own_server;
+pub use evenkeel_port::util::host::{is_own_procfs, process_space};
 
 use super::Driver;
 use std::sync::mpsc::Receiver;

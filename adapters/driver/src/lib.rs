@@ -34,7 +34,7 @@ use self::{
     updates::{FleetControl, RunningFleet, Update},
     view::{EventView, RunInfo, RunView},
 };
-use evenkeel_core::config::EngineMode;
+use evenkeel_core::{config::EngineMode, fleet::StandIn};
 use evenkeel_file::ClusterKind;
 use evenkeel_runtime::{Event, Handle, Internals};
 use std::{
@@ -132,7 +132,11 @@ impl Driver {
             run_for: options.run_for.or(file.run_for),
             until_converged: options.until_converged,
             shutdown: file.shutdown,
-            act_as_engine: registers && listener.is_none(),
+            stand_in: match listener {
+                _ if options.external_engine => None,
+                Some(_) => Some(StandIn::UntilEngineReports),
+                None => Some(StandIn::Always),
+            },
             is_service: false,
             log: options.log,
         };
@@ -275,8 +279,8 @@ impl Driver {
     ///
     /// The shutdown follows the file's `shutdown` policy. It begins when `stop` resolves, when the
     /// time limit expires, or as [`Options::until_converged`] says. A client of the control API can
-    /// also request it. Without a TCP listener for an engine, the driver registers executors and
-    /// confirms drains itself.
+    /// also request it. The driver registers executors and confirms drains itself, unless it has an
+    /// [external engine](Options::external_engine).
     ///
     /// # Errors
     /// Fails in the cases in which `evenkeel run` exits with status 1: the fleet has failed, was

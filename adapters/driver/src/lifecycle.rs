@@ -8,7 +8,7 @@ use super::{
     updates::{FleetControl, Update},
     view::{RunInfo, RunView},
 };
-use evenkeel_core::{ExecutorId, Span, Status, input::Shutdown, output::Notice};
+use evenkeel_core::{Span, Status, fleet::StandIn, input::Shutdown};
 use evenkeel_runtime::{Event, status_lines};
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 use tokio::{
@@ -59,8 +59,8 @@ pub struct RunOptions {
     pub until_converged: bool,
     /// The shutdown policy for the executors (LIVE-4), or `None` for the fleet's default.
     pub shutdown: Option<Shutdown>,
-    /// Whether to act as the engine, which registers executors and confirms drains.
-    pub act_as_engine: bool,
+    /// When the fleet registers executors and confirms drains itself, if ever.
+    pub stand_in: Option<StandIn>,
     /// Whether the fleet keeps running when the reader of its output is gone.
     pub is_service: bool,
     /// Receives the warning that the view has failed.
@@ -99,14 +99,9 @@ struct Run<'a> {
     output_failed: bool,
     tally: Tally,
     started: Instant,
-    /// Whether this run registers executors and confirms drains itself, because there is no
-    /// engine or the parent process has exited.
-    acts_as_engine: bool,
     /// Number of further stop requests to ignore. An exiting parent may also close the terminal,
     /// and that signal must not abort the shutdown.
     stops_to_ignore: u32,
-    /// The executors that the engine was asked to drain and that still exist.
-    draining: BTreeSet<ExecutorId>,
     /// When the shutdown began, and whether the fleet was at its target at that time.
     shutdown_started: Option<(Instant, bool)>,
     /// Whether the shutdown was triggered by the time limit.
@@ -143,9 +138,7 @@ pub async fn run(
         output_failed: false,
         tally: Tally::default(),
         started: Instant::now(),
-        acts_as_engine: options.act_as_engine,
         stops_to_ignore: 0,
-        draining: BTreeSet::new(),
         shutdown_started: None,
         out_of_time: false,
         stop_requested: false,
@@ -156,6 +149,9 @@ pub async fn run(
         failing_operations: BTreeSet::new(),
         totals: Totals::default(),
     };
+    if let Some(mode) = options.stand_in {
+        run.fleet.stand_in(mode);
+    }
     run.display(|view| view.begin(&options.info));
     let mut ticks = interval(TICK);
     loop {
@@ -237,10 +233,7 @@ impl Run<'_> {
     /// Takes over from the parent process. Unless the fleet file asks for a drain, the executors do
     /// not outlive that process for their tasks.
     fn on_orphaned(&mut self) {
-        self.acts_as_engine = true;
-        for executor in std::mem::take(&mut self.draining) {
-            self.fleet.drained(executor);
-        }
+        self.fleet.stand_in(StandIn::Always);
         self.stops_to_ignore = u32::from(self.shutdown_started.is_none());
         let policy = *self.options.shutdown.get_or_insert(Shutdown::Delete);
         self.begin_shutdown(ORPHANED);
@@ -277,28 +270,13 @@ impl Run<'_> {
         self.tally.record_event(event);
         let now = self.now();
         self.display(|view| view.event(now, event));
-        match event {
-            Event::Notice(Notice::Started { executor, .. }) if self.acts_as_engine => {
-                self.fleet.registered(*executor);
-            }
-            Event::Notice(Notice::Drain { executor, .. }) if self.acts_as_engine => {
-                self.fleet.drained(*executor);
-            }
-            Event::Notice(Notice::Drain { executor, .. }) => {
-                self.draining.insert(*executor);
-            }
-            Event::Notice(Notice::Lost { executor, .. }) => {
-                self.draining.remove(executor);
-            }
-            Event::Trouble(warning) => {
-                if let Some(operation) = warning.operation() {
-                    match warning.is_resolved() {
-                        true => self.failing_operations.remove(operation),
-                        false => self.failing_operations.insert(operation),
-                    };
-                }
-            }
-            _ => {}
+        if let Event::Trouble(warning) = event
+            && let Some(operation) = warning.operation()
+        {
+            match warning.is_resolved() {
+                true => self.failing_operations.remove(operation),
+                false => self.failing_operations.insert(operation),
+            };
         }
         if self.tally.halted && self.options.until_converged {
             self.begin_shutdown(HALTED);

@@ -30,6 +30,9 @@ pub struct Options {
     pub listen: Option<SocketAddr>,
     /// The URL at which executors reach the control API. Defaults to the `listen` address.
     pub advertise: Option<String>,
+    /// Whether a client of the control API registers executors and confirms drains. Otherwise the
+    /// driver does, until a client's first report. With `listen`, it waits 10 seconds for that report.
+    pub external_engine: bool,
     /// The file with the bearer token that clients of the control API must send.
     pub token_file: Option<PathBuf>,
     /// The file with the users that may hire executors from a pool. Requires `token_file`.
@@ -84,6 +87,7 @@ impl Default for Options {
             state: None,
             listen: None,
             advertise: None,
+            external_engine: false,
             token_file: None,
             users_file: None,
             token_audience: "evenkeel".to_owned(),
@@ -118,6 +122,7 @@ impl Options {
         let key = ("--tls-key-file", self.tls_key_file.is_some());
         let requirements = [
             (("--advertise", self.advertise.is_some()), listen),
+            (("--external-engine", self.external_engine), listen),
             (token, listen),
             (("--users-file", self.users_file.is_some()), token),
             (certificate, listen),

@@ -8,9 +8,9 @@ use super::{
     reported::{Report, ReportedFleet},
 };
 use async_trait::async_trait;
-use evenkeel_core::{ExecutorId, Status, input::Shutdown};
+use evenkeel_core::{Status, fleet::StandIn, input::Shutdown};
 use evenkeel_http::Server;
-use evenkeel_runtime::{Event, Handle};
+use evenkeel_runtime::{Event, Handle, Internals};
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::watch;
 
@@ -48,11 +48,8 @@ pub trait FleetControl: Send {
     /// Returns whether the fleet is shutting itself down because it was idle for too long.
     fn has_idled_out(&self) -> bool;
 
-    /// Reports that the executor has registered.
-    fn registered(&self, executor: ExecutorId);
-
-    /// Reports that the executor has drained.
-    fn drained(&self, executor: ExecutorId);
+    /// Makes the fleet register executors and confirm drains in place of an engine.
+    fn stand_in(&self, mode: StandIn);
 
     /// Returns the number of requests sent so far, by verb.
     fn calls(&self) -> BTreeMap<&'static str, u64>;
@@ -197,12 +194,8 @@ impl FleetControl for RunningFleet {
         self.handle().has_idled_out()
     }
 
-    fn registered(&self, executor: ExecutorId) {
-        let _ = self.handle().registered(executor);
-    }
-
-    fn drained(&self, executor: ExecutorId) {
-        let _ = self.handle().drained(executor);
+    fn stand_in(&self, mode: StandIn) {
+        Internals(self.handle()).stand_in(mode);
     }
 
     fn calls(&self) -> BTreeMap<&'static str, u64> {

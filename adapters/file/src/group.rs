@@ -107,15 +107,17 @@ keys! {
         /// With `cluster: process`, whether each executor starts in its own temporary directory. A
         /// pool's executors always do.
         own_folder: bool | "" | "SWITCH" | "`false`" | "true",
-        /// With `cluster: process`, additional environment variables inherited from the driver.
-        inherit_env: InheritEnv | "" | "`all`, or a list of names" | "`PATH`, `HOME`, `USER`, `LANG`, `TMPDIR` and `TZ`" | "[PYTHONPATH]",
+        /// With `cluster: process`, the driver's variables that a process inherits in addition to
+        /// `PATH`, `HOME`, `USER`, `LANG`, `TMPDIR` and `TZ`.
+        inherit_env: InheritEnv | "" | "`all`, or a list of names" | "`all`; in a pool, `[]`" | "[PYTHONPATH]",
         /// The image of the only container, `executor`.
         image: Option<String> | "" | "TEXT" | "`template` instead" | "worker:2",
         /// The command, run without a shell. Use `$(NAME)` for a variable's value.
         command: Vec<String> | "" | "LIST" | "the image's entry point" | "[worker]",
         /// The command's arguments.
         args: Vec<String> | "" | "LIST" | "none" | "[--fast]",
-        /// Environment variables.
+        /// Environment variables. With `cluster: process`, a value may use `${NAME}` or `$(NAME)` for
+        /// an inherited variable.
         env: BTreeMap<String, String> | "" | "a map from names to text" | "what Evenkeel sets: `EVENKEEL_FLEET`, `EVENKEEL_GROUP`, `EVENKEEL_EXECUTOR_ID`, `EVENKEEL_EXECUTOR_NUMBER`" | "{LEVEL: info}",
         /// Working directory. With `cluster: process`, relative to the fleet file's directory.
         working_dir: Option<String> | "" | "a path" | "the image's own; with `cluster: process`, the driver's" | "/srv/app",
@@ -383,19 +385,17 @@ pub struct PoolSizeKeys {
     pub max: u64,
 }
 
-/// The driver's environment variables that a process inherits in addition to the default set.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The driver's environment variables that a process inherits in addition to `PATH`, `HOME`, `USER`,
+/// `LANG`, `TMPDIR` and `TZ`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum InheritEnv {
-    /// All variables.
+    /// None in a pool, whose executors may serve other users, and otherwise all.
+    #[default]
+    Auto,
+    /// All variables, except for Evenkeel's own.
     All,
     /// The named variables, if they are set.
     Names(Vec<String>),
-}
-
-impl Default for InheritEnv {
-    fn default() -> Self {
-        Self::Names(Vec::new())
-    }
 }
 
 impl<'de> Deserialize<'de> for InheritEnv {
@@ -556,16 +556,17 @@ impl GroupKeys {
             (!self.command.is_empty()).then(|| self.short_template(image))
         };
         let inherits = match &self.inherit_env {
-            InheritEnv::All => "all".to_owned(),
-            InheritEnv::Names(names) => names.join(","),
+            InheritEnv::Auto => None,
+            InheritEnv::All => Some("all".to_owned()),
+            InheritEnv::Names(names) => Some(names.join(",")),
         };
         template.map(|template| {
             let mut template = template?;
             if self.own_folder {
                 template = template.annotated(labels::OWN_FOLDER, "true");
             }
-            if !inherits.is_empty() {
-                template = template.annotated(labels::INHERIT_ENV, &inherits);
+            if let Some(inherits) = &inherits {
+                template = template.annotated(labels::INHERIT_ENV, inherits);
             }
             Ok(template)
         })

@@ -144,6 +144,9 @@ struct Executor {
     /// none, or if an earlier driver created it.
     #[serde(skip_serializing_if = "Option::is_none")]
     memory_env: Option<BTreeMap<String, String>>,
+    /// Whether the executor has been reported as idle. Omitted if not.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    idle: Option<bool>,
     /// The user who hired the executor from a pool.
     #[serde(skip_serializing_if = "Option::is_none")]
     hired_by: Option<String>,
@@ -199,6 +202,7 @@ pub(super) async fn all(State(api): State<Api>) -> Result<Json<Executors>, Probl
             memory: executor.memory().or(executor.grant().memory),
             resizing: executor.is_resizing().then_some(true),
             memory_env: non_empty(memory_env.collect()),
+            idle: executor.is_idle().then_some(true),
             hired_by: api.pool.read(|pool| Some(pool.hirer(id)?.to_string())),
             waiting_for_pool: waiting.contains(&id).then_some(true),
         })

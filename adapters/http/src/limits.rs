@@ -112,6 +112,9 @@ impl Limits {
         let by_user = matches!(head.extensions.get(), Some(Access::Hire(_)));
         let max_bytes = match head.uri.path() {
             _ if by_executor => MAX_BODY_BYTES,
+            "/v1/hires" if !by_user && head.uri.query() == Some("large=true") => {
+                MAX_LARGE_BODY_BYTES
+            }
             "/v1/hires" => MAX_HIRE_BYTES,
             _ if by_user => MAX_BODY_BYTES,
             "/v1/executors" => MAX_LARGE_BODY_BYTES,

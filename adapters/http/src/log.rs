@@ -18,7 +18,7 @@ use serde_json::Value;
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
 
-/// Response header that explains why the body is not the complete log.
+/// Response header that explains why the body is not the complete log of a running executor.
 const NOTE_HEADER: &str = "evenkeel-note";
 /// The log of a lost executor is closed after this much silence, because a dead node never closes
 /// the stream.
@@ -32,7 +32,7 @@ const LOST_LOG_TIMEOUT: Duration = Duration::from_secs(10);
 #[cfg_attr(feature = "openapi", utoipa::path(get, path = "/v1/executors/{id}/log", operation_id = "log", params(("id" = String, Path,),
     ("follow" = Option<bool>, Query, description = "Keep streaming new output until the executor terminates"),
     ("tail" = Option<u64>, Query, description = "Number of most recent lines to start with; by default, the whole retained log")),
-    responses((status = 200, content_type = "text/plain", body = String, headers(("Evenkeel-Note" = String, description = "Why the body is not the complete log"))),
+    responses((status = 200, content_type = "text/plain", body = String, headers(("Evenkeel-Note" = String, description = "Why the body is not the complete log of a running executor"))),
         (status = 403, body = Problem, description = "Without a token, only the user that runs the server may read logs"),
         (status = 404, body = Problem, description = "The executor was not found"),
         (status = 502, body = Problem, description = "The cluster failed to return the log"))))]
@@ -45,7 +45,10 @@ pub(super) async fn read(
     let id = executor_ref::id(&api, path)?;
     let options = parse_query(query.as_deref().unwrap_or_default())?;
     let mut log = api.handle.log(id, options).await;
-    let mut note = None;
+    let mut note = api
+        .notices
+        .lost_notice(id)
+        .map(|_| "the executor has terminated; showing the log recorded at termination".to_owned());
     if let Err(error @ LogError::NotFollowed) = &log {
         note = Some(format!("{error}; showing the most recent lines"));
         let follow = false;

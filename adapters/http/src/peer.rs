@@ -84,15 +84,24 @@ impl Peer {
     }
 
     fn look_up_owner(&self) -> bool {
-        let tables: String = TABLES
-            .into_iter()
-            .filter_map(|path| fs::read_to_string(path).ok())
-            .collect();
+        let tables = read_tables();
         let known = effective_uid().zip(self.addresses);
         known.is_some_and(|(user, addresses)| {
             is_owned_by(&tables, addresses, user) || is_owned_by(&tables, addresses, ROOT)
         })
     }
+}
+
+fn read_tables() -> String {
+    let tables = TABLES.map(fs::read_to_string);
+    tables.into_iter().flatten().collect()
+}
+
+/// Returns whether a process of this user has accepted the open connection from `client` to `server`.
+pub fn is_own_server(client: SocketAddr, server: SocketAddr) -> bool {
+    let look_up = |user| is_owned_by(&read_tables(), (server, client), user);
+    // Try twice, for the same reason as `Peer::is_same_user`.
+    effective_uid().is_some_and(|user| look_up(user) || look_up(user))
 }
 
 /// Root is trusted like the server's user.

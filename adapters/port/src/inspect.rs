@@ -75,6 +75,12 @@ pub trait Inspect: Send + Sync {
         None
     }
 
+    /// Returns the files that a pool's terminated executor has left in its private directory, which
+    /// is deleted with it. The list may be cut off.
+    fn discarded_files(&self, _pod: &str) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Returns the number of requests sent so far, by Kubernetes verb (`create`, `delete`, `get`,
     /// `list`, `patch`, `update`, `watch`).
     fn calls(&self) -> BTreeMap<&'static str, u64> {

@@ -2,6 +2,7 @@
 //! pod templates that both sides use.
 
 mod cluster;
+pub mod environment;
 mod inspect;
 pub mod lease_file;
 mod ownership;
@@ -85,10 +86,6 @@ pub struct Lease {
 /// The Lease annotation that stores the executor numbering. It outlives the fleet, so that numbers
 /// are never reused.
 pub const NUMBERS_ANNOTATION: &str = "evenkeel.dev/numbers";
-
-/// The variable by which a pool's process asks for a private directory, as its working directory and
-/// its `TMPDIR`. State directories store the name.
-pub const PRIVATE_DIR_ENV_VAR: &str = "EVENKEEL_PRIVATE_TMPDIR";
 
 /// The contents of a Lease.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

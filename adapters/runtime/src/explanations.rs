@@ -69,7 +69,7 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
             "have the engine send its complete desired state",
         ],
         Reason::NoLease => [
-            "waiting for the lease, which another controller may hold",
+            "waiting for the lease, a lock that another driver of this fleet may hold",
             "another controller holds the fleet's Lease, or the Lease can't be reached",
             "check whether another driver runs this fleet; wait for lease_duration",
         ],

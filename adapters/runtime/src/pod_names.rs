@@ -259,6 +259,10 @@ impl Inspect for NumberedPods {
             .await
     }
 
+    fn discarded_files(&self, pod: &str) -> Vec<String> {
+        inspect(self.inner()).discarded_files(&self.names.actual(pod))
+    }
+
     fn calls(&self) -> BTreeMap<&'static str, u64> {
         inspect(self.inner()).calls()
     }

@@ -228,7 +228,7 @@ mod tests {
         assert_eq!(lost(Cause::OomKilled, None), "lost 1-7: oom_killed");
         assert_eq!(
             lost(Cause::AppFailed { exit_code: Some(3) }, Some("no\nmemory")),
-            "lost 1-7: app_failed, exit code 3: no memory"
+            "lost 1-7: app_failed, exit code 3: no | memory"
         );
         let started = Notice::Started {
             executor,

@@ -16,6 +16,7 @@ use super::{
     restriction::Restriction,
     secrets::Secrets,
     shutdown::ShutdownLimit,
+    stand_in::EngineStandIn,
     targets::InheritedTargets,
 };
 use crate::{
@@ -61,6 +62,7 @@ pub struct FleetController {
     targets: InheritedTargets,
     shutdown: ShutdownLimit,
     lost: LostExecutors,
+    stand_in: EngineStandIn,
     replacements: Replacements,
     restriction: Restriction,
     secrets: Option<Secrets>,
@@ -85,6 +87,7 @@ impl FleetController {
             targets: InheritedTargets::default(),
             shutdown: ShutdownLimit::default(),
             lost: LostExecutors::default(),
+            stand_in: EngineStandIn::default(),
             replacements: Replacements::default(),
             restriction: Restriction::default(),
             secrets: settings.has_secrets.then(Secrets::default),
@@ -124,6 +127,7 @@ impl FleetController {
             Event::TargetsFound { owner } => self.targets.on_found(owner),
             Event::TargetsRestored => self.targets.on_restored(outbox),
             Event::LimitShutdown(limit) => self.shutdown.limit = Some(limit),
+            Event::StandIn(mode) => self.stand_in.set_mode(mode),
             Event::Dropped {
                 requested,
                 is_stranded,
@@ -151,8 +155,11 @@ impl FleetController {
             Input::Listed { .. } if leadership.is_held() && !leadership.synced => {
                 self.adoption.on_list(input, self.ownership.owner(), outbox);
             }
-            Input::Report(Report::Engine(EngineReport::Registered(executor))) => {
-                self.lost.remove(executor);
+            Input::Report(Report::Engine(ref report)) => {
+                self.stand_in.on_report(report, &self.controller);
+                if let EngineReport::Registered(executor) = report {
+                    self.lost.remove(*executor);
+                }
                 outbox.inputs.push_back(input);
             }
             input => outbox.inputs.push_back(input),
@@ -230,6 +237,9 @@ impl FleetController {
     fn on_output(&mut self, output: Output) {
         let snapshot = self.controller.snapshot();
         self.adoption.on_output(&output);
+        if let Output::Notice(notice) = &output {
+            (self.stand_in).on_notice(self.now, notice, &self.controller, &mut self.outbox);
+        }
         match output {
             Output::Execute {
                 id,
@@ -326,6 +336,7 @@ impl FleetController {
         let snapshot = self.controller.snapshot();
         self.shutdown.run(now, &self.controller, outbox);
         self.lost.run(now, outbox);
+        self.stand_in.run(now, &self.controller, outbox);
         (self.ownership).run(now, self.lease.is_held(now), snapshot.is_acting(), outbox);
         if let Some(acquisition) = self.lease.run(now, &mut self.ownership, outbox) {
             (self.targets).on_acquired(acquisition, self.ownership.owner(), outbox);
@@ -353,6 +364,7 @@ impl FleetController {
             self.ownership.wake_at(),
             self.shutdown.wake_at(),
             self.lost.wake_at(),
+            self.stand_in.wake_at(),
             self.secrets.as_ref().and_then(|it| it.wake_at(snapshot)),
             self.annotations.as_ref().and_then(Annotations::wake_at),
         ];

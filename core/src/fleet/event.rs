@@ -1,6 +1,6 @@
 //! The inputs of a [`FleetController`](super::FleetController).
 
-use super::{command::CommandId, owner::port::Response, policy::LifetimePolicy};
+use super::{command::CommandId, owner::port::Response, policy::LifetimePolicy, stand_in::StandIn};
 use crate::{
     input::Shutdown,
     observed::{Input, Outcome},
@@ -41,6 +41,8 @@ pub enum Event {
     TargetsRestored,
     /// The engine limits the duration of a shutdown. [`Span::AUTO`] is 10 minutes after the last drain.
     LimitShutdown(Span),
+    /// The fleet has no engine that registers executors and confirms drains, or may have none.
+    StandIn(StandIn),
     /// The engine has dropped the fleet.
     Dropped {
         /// The shutdown that the engine has requested.

@@ -2,8 +2,8 @@
 //!
 //! [`FleetController`] wraps a [`Controller`](crate::Controller), which decides about executors. It
 //! adds the decisions that need other objects or other requests: the owner and its timer, Secrets,
-//! annotations, restricted pods, saved targets, grace periods and the limits of a shutdown. It may
-//! delay an input of the controller, but it never changes one.
+//! annotations, restricted pods, saved targets, grace periods, the limits of a shutdown, and the reports
+//! of a missing engine. It may delay an input of the controller, but it never changes one.
 //!
 //! This module serves the runtime and the simulator, and is not a stable API.
 
@@ -20,6 +20,7 @@ mod replacements;
 mod restriction;
 mod secrets;
 mod shutdown;
+mod stand_in;
 mod targets;
 
 pub use self::{
@@ -29,4 +30,5 @@ pub use self::{
     owner::{SUSPENDED, ownership::OwnerSupport, port::*},
     policy::{LifetimePolicy, OwnerChoice},
     restriction::asks_for_restricted,
+    stand_in::StandIn,
 };

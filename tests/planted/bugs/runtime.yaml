@@ -33,8 +33,8 @@ reconnected-is-killed:
   found-by: [runtime]
   edits:
     - file: core/src/fleet/controller.rs
-      text: self.lost.remove(executor);
-      becomes: if !PLANTED { self.lost.remove(executor); }
+      text: self.lost.remove(*executor);
+      becomes: if !PLANTED { self.lost.remove(*executor); }
 
 timeout-has-no-result:
   rule: SEE-5

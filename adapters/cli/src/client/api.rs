@@ -9,6 +9,7 @@ use crate::{
     },
     exit::{CliError, Exit},
 };
+use evenkeel_driver::command::{is_own_procfs, is_own_server, process_space};
 use http::{HeaderMap, Method, Request, Response, Uri, header};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::{
@@ -19,7 +20,9 @@ use hyper_util::rt::TokioIo;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::{
+    cell::Cell,
     error::Error,
+    net::SocketAddr,
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -44,6 +47,8 @@ pub struct Api {
     token: Option<Token>,
     trust: Trust,
     runtime: Option<Runtime>,
+    /// The client's and the server's address of the latest TCP connection.
+    addresses: Cell<Option<(SocketAddr, SocketAddr)>>,
 }
 
 /// The address of a control API.
@@ -132,6 +137,7 @@ impl Api {
             token,
             trust: Trust::default(),
             runtime: Some(runtime),
+            addresses: Cell::default(),
         })
     }
 
@@ -147,6 +153,20 @@ impl Api {
         match &self.endpoint {
             Endpoint::Url(_) => None,
             Endpoint::Socket(path) => local::run_name(path),
+        }
+    }
+
+    /// Returns whether the open stream leads to a driver of this user on this machine. `host` is the
+    /// machine that the driver claims to be on, which tells it from the end of a tunnel.
+    pub fn is_own_driver(&self, host: &str) -> bool {
+        let is_here = host == process_space();
+        match self.endpoint {
+            // Sockets are in a directory of this user. Without `/proc`, a machine has no id.
+            Endpoint::Socket(_) => is_here || !is_own_procfs(),
+            Endpoint::Url(_) => {
+                let addresses = self.addresses.get();
+                is_here && addresses.is_some_and(|(client, server)| is_own_server(client, server))
+            }
         }
     }
 
@@ -230,6 +250,8 @@ impl Api {
                 let url: Uri = url.parse()?;
                 let (host, port) = host_and_port(&url)?;
                 let stream = TcpStream::connect(format!("{host}:{port}")).await?;
+                self.addresses
+                    .set(stream.local_addr().ok().zip(stream.peer_addr().ok()));
                 match url.scheme_str() {
                     Some("https") => Box::new(tls::connect(stream, host, &self.trust).await?),
                     _ => Box::new(stream),

@@ -50,6 +50,8 @@ pub struct Executor {
     pub group: String,
     pub class: String,
     pub registered: bool,
+    #[serde(default)]
+    pub idle: bool,
     /// The rule under which the executor is being removed, if any.
     pub leaves_by: Option<String>,
     /// The user that has hired the executor from a pool, if any.

@@ -1,6 +1,7 @@
 //! `evenkeel hire`: a local proxy for one executor of a pool. It prints the executor's output and
 //! exits with its exit code, so another fleet can manage hired executors like any other process.
 
+mod caller;
 mod outcome;
 mod output;
 mod release;
@@ -33,6 +34,11 @@ The command prints the executor's output and exits with its exit code. If no
 executor is free, it reports why and waits, also across a restart of the pool.
 The job runs at most once. Ctrl-C, SIGTERM or a closed standard output releases
 the executor.
+
+In a pool of processes that you run on this machine, the job gets your current
+directory and your variables. In any other pool, it gets only what you send, and
+runs in a directory that is deleted afterwards. A warning names the files that a
+process has left there.
 
 The Python executor (dask_evenkeel.standby) receives a local .py script of up to
 90 KiB, --file and --stdin, up to 180 KiB in all, and keeps standard error

@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 use std::{
     collections::BTreeMap,
     env,
+    ffi::OsString,
     fs::{self, File},
     io::{self, Read},
     path::{Component, Path},
@@ -39,6 +40,10 @@ pub struct Request {
     versions: BTreeMap<String, String>,
     /// Instructions for the executor, which `dask_evenkeel.job.prepare` describes.
     payload: Map<String, Value>,
+    /// The file name of the script in the payload.
+    script_name: Option<OsString>,
+    /// This process's directory and variables, once the pool is known to be the user's own.
+    pub caller: Option<Value>,
 }
 
 impl Request {
@@ -46,17 +51,31 @@ impl Request {
         let mut payload = contents(args)?;
         payload.extend(stderr_marker.map(|marker| ("stderr_marker".to_owned(), marker.into())));
         let env = variables(&args.env)?;
+        let script = script(args).filter(|_| payload.contains_key("script"));
         Ok(Self {
+            script_name: script.and_then(|path| Some(Path::new(path).file_name()?.to_owned())),
             basic: json!({"group": args.group, "args": args.args, "env": env, "log": true}),
             id: super::unique_id(),
             versions: versions(&args.require)?,
             payload,
+            caller: None,
         })
     }
 
     /// Returns whether the job cannot run on an executor that ignores the payload.
     pub fn needs_payload(&self) -> bool {
         self.payload.contains_key("files") || self.payload.contains_key("stdin")
+    }
+
+    /// Returns whether a file of the executor is the copy of one that this request has sent.
+    pub fn has_sent(&self, path: &Path) -> bool {
+        let files = self.payload.get("files").and_then(Value::as_object);
+        let mut files = files.into_iter().flat_map(Map::keys);
+        files.any(|name| path.ends_with(name))
+            || self
+                .script_name
+                .as_ref()
+                .is_some_and(|name| path.ends_with(name))
     }
 
     /// Returns the body for a connection. `timeout` is the remaining time to wait for an executor.
@@ -66,6 +85,9 @@ impl Request {
         body["versions"] = json!(self.versions);
         if !self.payload.is_empty() {
             body["env"][PAYLOAD_VARIABLE] = json!(json!(self.payload).to_string());
+        }
+        if let Some(caller) = &self.caller {
+            body["caller"] = caller.clone();
         }
         if let Some(timeout) = timeout {
             body["timeout_ms"] = json!(u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX));
@@ -100,6 +122,11 @@ fn versions(args: &[String]) -> Result<BTreeMap<String, String>, CliError> {
     versions.collect()
 }
 
+/// Returns the argument that names the script, if the job is one.
+fn script(args: &Args) -> Option<&String> {
+    args.args.iter().find(|arg| *arg != "-u")
+}
+
 /// Returns the part of the payload that carries the files, standard input and the script.
 fn contents(args: &Args) -> Result<Map<String, Value>, CliError> {
     let mut remaining = MAX_CONTENT_BYTES;
@@ -129,7 +156,7 @@ fn contents(args: &Args) -> Result<Map<String, Value>, CliError> {
         payload.insert("stdin".to_owned(), input);
     }
     // The script may be one that only the executor has, so a failure to read it is not an error.
-    if let Some(script) = args.args.iter().find(|arg| *arg != "-u")
+    if let Some(script) = script(args)
         && script.ends_with(".py")
         && !files.contains_key(script)
         && fs::metadata(script).is_ok_and(|file| file.is_file() && file.len() <= MAX_SCRIPT_BYTES)

@@ -4,7 +4,7 @@
 //! executor's receipt, and every later connection presents that receipt.
 
 use super::{
-    Args,
+    Args, caller,
     outcome::{exit_like_executor, report_disruption},
     output::Output,
     release::Release,
@@ -17,11 +17,13 @@ use crate::{
     print,
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
+use evenkeel_runtime::status_lines;
 use http::Method;
 use serde_json::Value;
 use std::{
     io,
     ops::ControlFlow::{self, Break, Continue},
+    path::Path,
     thread,
     time::{Duration, Instant},
 };
@@ -35,6 +37,8 @@ const RECONNECT_TIMEOUT: Duration = Duration::from_secs(120);
 const RECONNECT_DELAY: Duration = Duration::from_millis(500);
 /// How long after `--timeout` to wait for the pool's own refusal.
 const TIMEOUT_GRACE: Duration = Duration::from_secs(2);
+/// Maximum number of discarded files that a warning names.
+const MAX_NAMED_FILES: usize = 20;
 /// The exit status after `--timeout`, as in timeout(1).
 const TIMED_OUT: Exit = Exit::Code(124);
 /// The exit status of a process that SIGPIPE has killed.
@@ -44,6 +48,8 @@ const BROKEN_PIPE: Exit = Exit::Code(141);
 enum End {
     /// The command is finished.
     Final(Result<Exit, CliError>),
+    /// The request has changed, and must be sent again.
+    Changed,
     /// The response was cut off.
     Disconnected,
     /// The request failed, but may succeed later.
@@ -94,6 +100,7 @@ impl<'a> Session<'a> {
         loop {
             match self.connect() {
                 End::Final(result) => return result,
+                End::Changed => continue,
                 End::Unreachable(error) if self.may_retry() => {
                     if self.held.is_none() {
                         let message = format!("cannot reach the pool: {}", error.1);
@@ -148,7 +155,12 @@ impl<'a> Session<'a> {
             Err(error) => return End::Final(Err(error)),
         };
         let body = self.request.body(self.held.as_ref(), self.remaining_wait());
-        match api.open_stream(Method::POST, "hires", Some(&body)) {
+        // The variables come in addition to files that may already fill an ordinary request.
+        let resource = match self.request.caller {
+            Some(_) => "hires?large=true",
+            None => "hires",
+        };
+        match api.open_stream(Method::POST, resource, Some(&body)) {
             Ok(stream) => self.follow(&api, stream),
             Err(error) => self.on_request_error(error),
         }
@@ -206,7 +218,7 @@ impl<'a> Session<'a> {
             }
             "reserved" => {
                 self.hold(executor, text("receipt"));
-                return self.start(api, executor, &notice["versions"]);
+                return self.start(api, executor, notice);
             }
             "hired" => {
                 self.hold(executor, text("receipt"));
@@ -263,11 +275,23 @@ impl<'a> Session<'a> {
     }
 
     /// Lets a reserved executor run the job.
-    fn start(&mut self, api: &Api, executor: &str, versions: &Value) -> ControlFlow<End> {
-        if self.request.needs_payload() && versions["payload"].is_null() {
+    fn start(&mut self, api: &Api, executor: &str, reserved: &Value) -> ControlFlow<End> {
+        if self.request.needs_payload() && reserved["versions"]["payload"].is_null() {
             self.release.now();
             let reason = "the pool's executors do not support --file and --stdin";
             return Break(End::error(Exit::Usage, reason));
+        }
+        let host = reserved["host"].as_str();
+        if self.request.caller.is_none() && host.is_some_and(|host| api.is_own_driver(host)) {
+            match caller::describe() {
+                Ok(caller) => {
+                    self.request.caller = Some(caller);
+                    return Break(End::Changed);
+                }
+                Err(reason) => print::warning(&format!(
+                    "the job does not get the current directory and its variables: {reason}"
+                )),
+            }
         }
         let path = format!("executors/{executor}/start");
         match api.send_json(Method::POST, &path, &Value::Null) {
@@ -287,8 +311,27 @@ impl<'a> Session<'a> {
         }
         let flushed = self.output.flush();
         self.check_write(flushed)?;
+        self.report_discarded(&lost["discarded"]);
         let result = exit_like_executor(lost, self.is_output_complete);
         Break(End::Final(result))
+    }
+
+    /// Warns about the files that the job has written, and that are deleted with its executor.
+    fn report_discarded(&self, paths: &Value) {
+        let paths = paths
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(Value::as_str);
+        let written = paths.filter(|path| !self.request.has_sent(Path::new(path)));
+        let written = Vec::from_iter(written.map(str::to_owned));
+        if !written.is_empty() {
+            print::warning(&format!(
+                "the job's directory is deleted with its executor, which discards {}; write files \
+                 that you need to an absolute path or to shared storage",
+                status_lines::some(written.into_iter(), MAX_NAMED_FILES, ", ")
+            ));
+        }
     }
 
     fn write(&mut self, bytes: &[u8]) -> ControlFlow<End> {

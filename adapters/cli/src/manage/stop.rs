@@ -33,9 +33,12 @@ pub fn stop(args: &StopArgs) -> Result<Exit, CliError> {
     })?;
     // Subscribe before requesting the shutdown, so that no notice is lost.
     let notices = api.get_stream("notices")?;
+    let all: Executors = api.get("executors")?;
+    let may_have_task = |it: &&Executor| it.is_alive() && it.registered && !it.idle;
+    let busy = all.executors.iter().filter(may_have_task).count() as u64;
     let mut progress = ShutdownProgress {
         policy,
-        remaining: live_ids(api.get("executors")?),
+        remaining: live_ids(all),
         lost: BTreeMap::new(),
         live_after_gap: None,
     };
@@ -51,10 +54,10 @@ pub fn stop(args: &StopArgs) -> Result<Exit, CliError> {
             Format::Json => json!({"fleet": name, "shutdown": policy}).to_string(),
         }));
     }
-    if policy == Shutdown::Drain && !progress.remaining.is_empty() {
+    if policy == Shutdown::Drain && busy > 0 {
         print::info(&format!(
             "waiting for the tasks of {}; to end them now, stop {name} with --executors delete",
-            executors(progress.remaining.len() as u64)
+            executors(busy)
         ));
     }
     progress.read_notices(&api, notices)?;

@@ -154,6 +154,7 @@ fn driver_options(args: &RunArgs) -> Options {
     options.state.clone_from(&args.state);
     options.listen = args.listen;
     options.advertise.clone_from(&args.advertise);
+    options.external_engine = args.external_engine;
     options.token_file.clone_from(&args.token_file);
     options.users_file.clone_from(&args.users_file);
     options.token_audience.clone_from(&args.token_audience);

@@ -4,7 +4,7 @@ use super::{RunInfo, RunView, describe_shutdown, level};
 use crate::{escape, messages};
 use evenkeel::{
     Event, Handle,
-    core::{ActionId, Span, Status, input::Shutdown},
+    core::{ActionId, Span, Status, input::Shutdown, plan::Reason},
 };
 use evenkeel_driver::command::Summary;
 use std::{
@@ -69,6 +69,10 @@ impl<W: Write> Lines<W> {
     fn print_status(&mut self, now: Span, force: bool) -> io::Result<()> {
         let is_early = |last: Span| now.0 < last.0.saturating_add(STATUS_INTERVAL.0);
         if self.last_status.1.is_some_and(is_early) && !force {
+            return Ok(());
+        }
+        // Every run begins without the lease and the list, which is only worth a line if it lasts.
+        if now < STATUS_INTERVAL && self.pending_status.as_deref().is_some_and(is_starting) {
             return Ok(());
         }
         let status = self.pending_status.take();
@@ -170,6 +174,12 @@ impl<W: Write + Send> RunView for Lines<W> {
         }
         Ok(())
     }
+}
+
+fn is_starting(status: &Status) -> bool {
+    let first = status.groups.values().next();
+    let mut reasons = first.into_iter().flat_map(|group| group.reasons.keys());
+    reasons.any(|reason| matches!(reason, Reason::NoLease | Reason::NotSynced))
 }
 
 fn has_executors(status: &Status) -> bool {

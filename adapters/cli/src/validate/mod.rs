@@ -94,6 +94,13 @@ pub fn print_warnings(file: &FleetFile) {
                     "group {name} cannot start on this machine: {reason}"
                 ));
             }
+            let is_pool = file.config.group(name).pool;
+            for variable in ProcessCluster::unresolved_variables(&group.template, is_pool) {
+                print::warning(&format!(
+                    "group {name}: the value of {variable} refers to a variable that is not set or \
+                     not inherited, and keeps that reference as text; write $$ for a plain $"
+                ));
+            }
         }
     }
 }

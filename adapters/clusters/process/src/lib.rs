@@ -5,7 +5,10 @@
 #![cfg(unix)]
 
 mod dir_lock;
+mod discarded;
+mod environment;
 mod fake_view;
+mod kept_logs;
 mod log_reader;
 mod log_stream;
 mod log_writer;
@@ -151,6 +154,13 @@ impl ProcessCluster {
     #[must_use]
     pub fn ignored_fields(template: &PodTemplate) -> Vec<FieldPath> {
         Program::ignored_fields(template.value())
+    }
+
+    /// Returns the variables in the template's `env` that refer to a variable that is not set.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unresolved_variables(template: &PodTemplate, is_pool: bool) -> Vec<String> {
+        Program::unresolved_variables(template.value(), is_pool)
     }
 
     /// Returns a client for another fleet that shares this state directory.
@@ -323,6 +333,10 @@ impl Inspect for ProcessCluster {
 
     async fn log_tail(&self, pod: &str) -> Option<String> {
         self.node.state_dir.logs.tail(pod)
+    }
+
+    fn discarded_files(&self, pod: &str) -> Vec<String> {
+        self.node.discarded.of(pod)
     }
 
     fn calls(&self) -> BTreeMap<&'static str, u64> {

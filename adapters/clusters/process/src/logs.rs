@@ -1,7 +1,9 @@
 //! The log files of processes. They are kept open, so that they can still be read and rotated if
 //! they are moved or deleted.
 
-use super::{log_reader::LogReader, state_dir::private_file_options, supervisor};
+use super::{
+    kept_logs::KeptLogs, log_reader::LogReader, state_dir::private_file_options, supervisor,
+};
 use evenkeel_port::util::lock;
 use std::{
     collections::BTreeMap,
@@ -22,6 +24,7 @@ const TAIL_BYTES: u64 = 2048;
 pub(super) struct Logs {
     /// The directory that contains each pod's directory.
     pods_dir: PathBuf,
+    pub kept: KeptLogs,
     /// The open logs by pod name. The lock is held during rotation, so that readers do not miss
     /// output.
     open_logs: Mutex<BTreeMap<String, Log>>,
@@ -41,9 +44,10 @@ struct Log {
 }
 
 impl Logs {
-    pub fn new(pods_dir: PathBuf) -> Self {
+    pub fn new(state: &Path) -> Self {
         Self {
-            pods_dir,
+            pods_dir: state.join("pods"),
+            kept: KeptLogs::new(state.join("failed-logs")),
             open_logs: Mutex::default(),
         }
     }
@@ -56,8 +60,25 @@ impl Logs {
         self.pods_dir.join(name).join("log.1")
     }
 
+    /// Keeps the complete log of a failed process beyond the deletion of its pod.
+    pub fn keep(&self, name: &str) {
+        if let Err(error) = self
+            .kept
+            .keep(name, &[self.path(name), self.rotated_path(name)])
+        {
+            tracing::warn!(target: "evenkeel::process::logs", %error, pod = name, "cannot keep the failed pod's log");
+        }
+    }
+
+    /// Returns the directory from which to read the pod's log.
+    fn dir_for_reading(&self, name: &str) -> PathBuf {
+        let kept = Some(self.kept.dir(name)).filter(|dir| dir.join("log").exists());
+        kept.unwrap_or_else(|| self.pods_dir.join(name))
+    }
+
     /// Creates a log and returns the file for its writer.
     pub fn create(&self, name: &str) -> io::Result<File> {
+        self.kept.remove(name);
         let log = private_file_options().append(true).open(self.path(name))?;
         // Open the file a second time, so that its offset is independent of the writer's.
         self.keep_open(name, &self.path(name))?;
@@ -93,7 +114,8 @@ impl Logs {
         let open_file = lock(&self.open_logs)
             .get(name)
             .map(|log| Arc::clone(&log.file));
-        open_file.map_or_else(|| File::open(self.path(name)).map(Arc::new), Ok)
+        let open = || File::open(self.dir_for_reading(name).join("log")).map(Arc::new);
+        open_file.map_or_else(open, Ok)
     }
 
     /// Logs a warning, once, if the log file has been moved or deleted.
@@ -170,7 +192,8 @@ impl Logs {
     /// Returns a reader positioned at the oldest retained output, or at the last `tail` lines.
     pub fn open_reader(&self, name: &str, tail: Option<u64>) -> io::Result<LogReader> {
         let log = self.file(name)?;
-        let (open_logs, rotated_path) = (lock(&self.open_logs), self.rotated_path(name));
+        let rotated_path = self.dir_for_reading(name).join("log.1");
+        let open_logs = lock(&self.open_logs);
         let rotated_bytes = open_logs.get(name).map(|log| log.rotated_bytes);
         let rotated_bytes = rotated_bytes.unwrap_or_else(|| file_len(&rotated_path));
         let mut reader = LogReader {

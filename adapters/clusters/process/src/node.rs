@@ -1,6 +1,7 @@
 //! The local machine as a node: starts the processes of pods and reports their status.
 
 use super::{
+    discarded::DiscardedFiles,
     memory::MemoryLimits,
     pods, procfs,
     program::{Container, Program},
@@ -25,7 +26,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     io,
     sync::{Arc, Mutex, OnceLock, Weak},
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 use tokio::{
     task::spawn_blocking,
@@ -42,8 +43,8 @@ const MEMORY_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// sizes.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const ROTATE_INTERVAL: Duration = Duration::from_secs(5);
-/// Interval between checks that the state directory still exists. File timestamps are refreshed
-/// every `REFRESH_EVERY` checks.
+/// Interval between checks that the state directory still exists. File timestamps are refreshed, and
+/// old logs are removed, every `REFRESH_EVERY` checks.
 const REPAIR_INTERVAL: Duration = Duration::from_secs(1);
 const REFRESH_EVERY: u32 = 10;
 /// Initial and maximum delay between attempts to start a process.
@@ -64,6 +65,7 @@ pub(super) struct Node {
     pub(super) processes: Mutex<BTreeMap<Name, RunningProcess>>,
     /// The memory limits of the running processes.
     limits: Mutex<MemoryLimits>,
+    pub(super) discarded: DiscardedFiles,
     pub(super) scanner: Scanner,
     pub(super) watchdogs: Mutex<Watchdogs>,
 }
@@ -89,6 +91,7 @@ impl Node {
             leased_fleets: Mutex::default(),
             processes: Mutex::default(),
             limits: Mutex::default(),
+            discarded: DiscardedFiles::default(),
             scanner: Scanner::default(),
             watchdogs: Mutex::default(),
         }
@@ -112,6 +115,7 @@ impl Node {
                 return Err(error);
             }
             *holds_lock = true;
+            self.state_dir.logs.kept.prune(SystemTime::now());
             tokio::spawn(maintain_state_dir(Arc::downgrade(self)));
         }
         Ok(*holds_lock)
@@ -125,6 +129,10 @@ impl Node {
             leased_fleets.insert(fleet.into());
         } else if leased_fleets.remove(fleet) && leased_fleets.is_empty() {
             *lock(&self.holds_lock) = false;
+            // Without executors, no driver may follow that would remove the logs.
+            if lock(&self.processes).is_empty() {
+                self.state_dir.logs.kept.clear();
+            }
             self.state_dir.unlock();
         }
     }
@@ -223,7 +231,7 @@ impl Node {
         let tree = Arc::new(ProcessTree::of_stored(stored));
         if !is_still_running(stored, table) {
             let has_leftovers = tree.signal_members(table, Signal::KILL) > 0;
-            self.report_exit(&name, &container.name, None);
+            self.report_exit(&name, &container, None);
             if has_leftovers {
                 tokio::spawn(async move { node.kill_tree(&name, &tree).await });
             }
@@ -242,7 +250,7 @@ impl Node {
         }
         tokio::spawn(async move {
             node.wait_for_adopted(&name, &tree).await;
-            node.report_exit(&name, &container.name, None);
+            node.report_exit(&name, &container, None);
         });
     }
 
@@ -405,8 +413,8 @@ impl Node {
             self.remove_pod_dir(name);
             return Ok(());
         }
-        let container = &program.container.name;
-        pods::set_running(&self.store, name, container);
+        let container = &program.container;
+        pods::set_running(&self.store, name, &container.name);
         let code = self.run_to_exit(&mut supervisor, name).await;
         self.kill_remaining(name, &tree).await;
         supervisor.reap().await;
@@ -458,6 +466,7 @@ async fn maintain_state_dir(node: Weak<Node>) {
             let is_ours = node.repair_state_dir();
             if is_ours && tick.is_multiple_of(REFRESH_EVERY) {
                 node.state_dir.refresh_files();
+                node.state_dir.logs.kept.prune(SystemTime::now());
             }
             if std::process::id() == 1 {
                 zombies = reap_zombies(&zombies);

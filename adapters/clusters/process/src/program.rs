@@ -1,27 +1,23 @@
 //! Converts a pod's single container into a program to run as a process.
 
-use super::{shebang::interpreter_problem, supervisor::Supervisor};
+use super::{environment::Environment, shebang::interpreter_problem, supervisor::Supervisor};
 use evenkeel_api::{labels, quantity::Quantity};
 use evenkeel_port::{
-    PRIVATE_DIR_ENV_VAR,
+    environment::PRIVATE_DIR_ENV_VAR,
     template::{
-        FieldPath, command,
+        FieldPath,
         command::{take_field, unused_spec_fields},
         known::{field, fields_of},
     },
 };
 use serde_json::{Map, Value};
 use std::{
-    collections::BTreeMap,
-    ffi::{OsStr, OsString},
+    ffi::OsString,
     fs::File,
     io,
-    os::unix::ffi::{OsStrExt, OsStringExt},
+    os::unix::ffi::OsStrExt,
     path::{Path, PathBuf},
 };
-
-/// Variables that executors always inherit from the driver's environment.
-const INHERITED: [&str; 6] = ["PATH", "HOME", "USER", "LANG", "TMPDIR", "TZ"];
 
 /// Kubernetes' default grace period, in seconds.
 const DEFAULT_GRACE_S: u32 = 30;
@@ -33,6 +29,8 @@ pub(super) struct Container {
     pub name: String,
     /// The memory limit in bytes, for the process and all its children.
     pub memory: Option<u64>,
+    /// Whether the process belongs to a pool.
+    pub is_pooled: bool,
 }
 
 impl Container {
@@ -46,7 +44,10 @@ impl Container {
         let memory = take_field(container, &["resources", "limits", "memory"]);
         let memory = memory.as_str().map_or(memory.to_string(), str::to_owned);
         let memory = memory.parse::<Quantity>().ok().and_then(Quantity::bytes);
+        let mut variables = container["env"].as_array().into_iter().flatten();
+        let is_pooled = variables.any(|variable| variable["name"] == PRIVATE_DIR_ENV_VAR);
         Self {
+            is_pooled,
             name: text(&take_field(container, &["name"])),
             memory: memory.filter(|bytes| *bytes > 0),
         }
@@ -54,11 +55,13 @@ impl Container {
 }
 
 /// The command line, environment and working directory that a pod specifies.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone)]
 pub(super) struct Program {
     pub container: Container,
     argv: Vec<OsString>,
-    env: BTreeMap<OsString, OsString>,
+    /// The command's first word, before its variables are expanded.
+    written_name: String,
+    env: Environment,
     working_dir: Option<PathBuf>,
     /// The grace period in seconds.
     grace_s: u32,
@@ -72,36 +75,31 @@ fn text(value: &Value) -> String {
     value.as_str().unwrap_or_default().to_owned()
 }
 
-/// Returns the variables that a program inherits from the driver: the defaults, plus those that its
-/// pod requests.
-fn inherited_env(
-    requested: &str,
-    driver_env: impl Iterator<Item = (OsString, OsString)>,
-) -> BTreeMap<OsString, OsString> {
-    let is_named = |name: &OsStr| requested.split(',').any(|entry| name == entry.trim());
-    let is_default = |name: &OsStr| INHERITED.iter().any(|entry| name == *entry);
-    let is_inherited = |name: &OsStr| requested == "all" || is_default(name) || is_named(name);
-    driver_env.filter(|(name, _)| is_inherited(name)).collect()
-}
-
 impl Program {
     /// Parses a pod manifest. The error names the invalid field.
     pub fn from_manifest(manifest: &str) -> Result<Self, String> {
         let mut pod = serde_json::from_str(manifest).map_err(|error| error.to_string())?;
-        Self::take_from(&mut pod)
+        Self::take_from(&mut pod, false)
     }
 
     /// Returns the fields of the pod's spec that have no effect on its process. Returns an empty
     /// list if the pod is invalid.
     pub fn ignored_fields(pod: &Value) -> Vec<FieldPath> {
         let mut rest = pod.clone();
-        match Self::take_from(&mut rest) {
+        match Self::take_from(&mut rest, false) {
             Ok(_) => unused_spec_fields(pod, &rest),
             Err(_) => Vec::new(),
         }
     }
 
-    fn take_from(pod: &mut Value) -> Result<Self, String> {
+    /// Returns the variables in the pod's `env` that refer to a variable that is not set.
+    pub fn unresolved_variables(pod: &Value, is_pooled: bool) -> Vec<String> {
+        let program = Self::take_from(&mut pod.clone(), is_pooled);
+        program.map(|it| it.env.unresolved).unwrap_or_default()
+    }
+
+    /// `is_pool_template` marks a pool's template, which does not show that as its pods do.
+    fn take_from(pod: &mut Value, is_pool_template: bool) -> Result<Self, String> {
         let annotations = take_field(pod, &["metadata", "annotations"]);
         for field in ["initContainers", "volumes"] {
             let value = take_field(pod, &["spec", field]);
@@ -131,7 +129,9 @@ impl Program {
             take_field(container, path);
         }
         let requested = annotations[labels::INHERIT_ENV].as_str();
-        let mut env = inherited_env(requested.unwrap_or_default(), std::env::vars_os());
+        let settings = Container::take_from(container);
+        let is_pooled = settings.is_pooled || is_pool_template;
+        let mut env = Environment::inherit(requested, is_pooled, std::env::vars_os());
         let mut sets_tmpdir = false;
         for variable in take_field(container, &["env"])
             .as_array()
@@ -151,15 +151,16 @@ impl Program {
                      = or NUL"
                 ));
             }
-            let value = expand(&text(&variable["value"]), &env);
             sets_tmpdir |= name == "TMPDIR";
-            env.insert(name.into(), value);
+            if name != PRIVATE_DIR_ENV_VAR {
+                env.set(&name, &text(&variable["value"]));
+            }
         }
-        let is_pooled = env.remove(OsStr::new(PRIVATE_DIR_ENV_VAR)).is_some();
         let has_private_tmpdir = is_pooled && !sets_tmpdir;
         let argv = ["command", "args"].map(|key| take_field(container, &[key]));
         let argv = argv.iter().filter_map(Value::as_array).flatten();
-        let mut argv: Vec<_> = argv.map(|arg| expand(&text(arg), &env)).collect();
+        let written_name = argv.clone().next().map(text).unwrap_or_default();
+        let mut argv: Vec<_> = argv.map(|arg| env.expand(&text(arg))).collect();
         if argv.is_empty() {
             let known = fields_of("Container").unwrap_or_default();
             let mut keys = container.as_object().into_iter().flat_map(Map::keys);
@@ -183,8 +184,9 @@ impl Program {
             resolve_paths(&mut argv, working_dir.as_deref().unwrap_or(Path::new(".")));
         }
         Ok(Self {
-            container: Container::take_from(container),
+            container: settings,
             argv,
+            written_name,
             env,
             working_dir,
             grace_s,
@@ -199,6 +201,18 @@ impl Program {
         if let Err(message) = self.check_working_dir() {
             return Some(message.to_string());
         }
+        let problem = self.program_problem()?;
+        // The problem names the program, which may contain the value of an inherited variable.
+        Some(match self.written_name.contains("$(") {
+            true => format!(
+                "program {} was not found or cannot be run",
+                self.written_name
+            ),
+            false => problem,
+        })
+    }
+
+    fn program_problem(&self) -> Option<String> {
         let program = self.argv.first()?;
         let name = &*program.to_string_lossy();
         if name.contains("$(") {
@@ -213,7 +227,7 @@ impl Program {
         let current_dir = std::env::current_dir().unwrap_or_default();
         let working_dir = self.working_dir.as_ref().unwrap_or(&current_dir);
         // Without `PATH`, the shell uses its own default, so skip the check.
-        let paths = self.env.get(OsStr::new("PATH"))?;
+        let paths = self.env.get("PATH")?;
         let paths = std::env::split_paths(paths).map(|path| working_dir.join(path));
         let paths = std::env::join_paths(paths).ok()?;
         if let Ok(found) = which::which_in(program, Some(paths), working_dir) {
@@ -256,7 +270,7 @@ impl Program {
         if let Some(message) = self.start_problem() {
             return Err(io::Error::new(io::ErrorKind::InvalidInput, message));
         }
-        let mut env = self.env.clone();
+        let mut env = self.env.variables.clone();
         if let Some(private_dir) = private_dir.filter(|_| self.has_private_tmpdir) {
             // Temporary files are then removed with the executor, and no other executor sees them.
             env.insert("TMPDIR".into(), std::path::absolute(private_dir)?.into());
@@ -293,11 +307,6 @@ fn resolve_paths(argv: &mut [OsString], base: &Path) {
     }
 }
 
-fn expand(text: &str, env: &BTreeMap<OsString, OsString>) -> OsString {
-    let lookup = |name: &str| env.get(OsStr::new(name)).map(|value| value.as_bytes());
-    OsString::from_vec(command::expand(text, lookup))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -318,22 +327,6 @@ mod tests {
     }
 
     #[test]
-    fn environment_is_inherited_as_requested() {
-        let driver_env = ["PATH", "PYTHONPATH", "TOKEN", "BASH_FUNC_f%%"];
-        let names_for = |requested: &str| {
-            let driver_env = driver_env.map(|name| (name.into(), "here".into()));
-            let names = inherited_env(requested, driver_env.into_iter()).into_keys();
-            names.collect::<Vec<_>>()
-        };
-        assert_eq!(names_for(""), ["PATH"]);
-        assert_eq!(names_for("PYTHONPATH, NOT_THERE"), ["PATH", "PYTHONPATH"]);
-        assert_eq!(
-            names_for("all"),
-            ["BASH_FUNC_f%%", "PATH", "PYTHONPATH", "TOKEN"]
-        );
-    }
-
-    #[test]
     fn missing_program_is_named_in_the_error() {
         let start_problem =
             |container: Value| program(container).expect("a program").start_problem();
@@ -346,6 +339,9 @@ mod tests {
         let nowhere = start_problem(json!({"name": "main", "command": ["no-such-worker"]}));
         let message = "program no-such-worker not found in PATH";
         assert_eq!(nowhere.as_deref(), Some(message));
+        let inherited = start_problem(json!({"name": "main", "command": ["$(PATH)/worker"]}));
+        let message = "program $(PATH)/worker was not found or cannot be run";
+        assert_eq!(inherited.as_deref(), Some(message));
         let relative = json!({"name": "main", "command": ["./worker"], "workingDir": "/bin"});
         assert_eq!(
             start_problem(relative).as_deref(),
@@ -422,12 +418,14 @@ mod tests {
                 "env[a=b].name",
             ),
         ] {
-            let message = program(container).expect_err("refused");
+            let message = program(container).err().expect("refused");
             assert!(message.contains(field), "{message}");
         }
         let volumes =
             json!({"spec": {"containers": [{"command": ["a"]}], "volumes": [{"name": "v"}]}});
-        let message = Program::from_manifest(&volumes.to_string()).expect_err("refused");
+        let message = Program::from_manifest(&volumes.to_string())
+            .err()
+            .expect("refused");
         assert!(message.contains("spec.volumes"), "{message}");
     }
 }

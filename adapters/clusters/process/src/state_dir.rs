@@ -187,7 +187,7 @@ impl StateDir {
         create_state_dir(&path)?;
         let state_dir = Self {
             dir_lock: DirLock::new(&path),
-            logs: Logs::new(path.join("pods")),
+            logs: Logs::new(&path),
             path,
             pods: Mutex::default(),
             leases: Mutex::default(),
@@ -320,9 +320,14 @@ impl StateDir {
         Ok(())
     }
 
+    /// Returns the path of the pod's private working directory.
+    pub fn work_dir(&self, name: &str) -> PathBuf {
+        self.pod_dir(name).join("own")
+    }
+
     /// Creates a private working directory for the pod's process. It is deleted with the pod.
     pub fn create_work_dir(&self, name: &str) -> io::Result<PathBuf> {
-        let work_dir = self.pod_dir(name).join("own");
+        let work_dir = self.work_dir(name);
         fs::create_dir(&work_dir)?;
         Ok(work_dir)
     }
@@ -516,7 +521,7 @@ fn create_state_dir(path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-fn create_private_dir(path: &Path) -> io::Result<()> {
+pub(super) fn create_private_dir(path: &Path) -> io::Result<()> {
     fs::DirBuilder::new()
         .recursive(true)
         .mode(0o700)

@@ -3,6 +3,7 @@
 use super::{
     node::{Node, POLL_INTERVAL},
     pods,
+    program::Container,
     state_dir::StoredPod,
     table::ProcessTable,
     tree::{self, Member, ProcessTree},
@@ -187,7 +188,7 @@ impl Node {
 
     /// Reports that the pod's process has exited. `code` is known only to the driver that started
     /// the process; other drivers read it from the exit code file.
-    pub(super) fn report_exit(&self, name: &Name, container: &str, code: Option<i32>) {
+    pub(super) fn report_exit(&self, name: &Name, container: &Container, code: Option<i32>) {
         let code = code.or_else(|| self.state_dir.exit_code(name));
         let tail = self.state_dir.logs.tail(name);
         let oom_message = lock(&self.processes)
@@ -203,7 +204,13 @@ impl Node {
             },
             None => terminated_with(code.unwrap_or(KILLED_EXIT_CODE), tail),
         };
-        self.report_terminated(name, container, terminated);
+        // The output of a pool's process belongs to its client, which has been streaming it (POOL).
+        if container.is_pooled {
+            self.discarded.record(name, &self.state_dir.work_dir(name));
+        } else if terminated.exit_code != 0 {
+            self.state_dir.logs.keep(name);
+        }
+        self.report_terminated(name, &container.name, terminated);
     }
 
     pub(super) fn report_terminated(&self, name: &Name, container: &str, terminated: Terminated) {

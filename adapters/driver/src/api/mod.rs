@@ -119,24 +119,30 @@ impl ApiListener {
     /// Returns the URL of the control API as seen from this machine, or the advertised one if the
     /// certificate is not valid for the listener's address.
     pub fn url(&self) -> Option<String> {
-        let addr = self.listener.local_addr().ok()?;
-        Some(match (&self.certificate, &self.advertised) {
+        Some(self.url_at(self.listener.local_addr().ok()?))
+    }
+
+    fn url_at(&self, addr: SocketAddr) -> String {
+        match (&self.certificate, &self.advertised) {
             (None, _) => format!("http://{addr}"),
             (Some(certificate), Some(url)) if !certificate.covers(&addr.ip().to_string()) => {
                 url.clone()
             }
             (Some(_), _) => format!("https://{addr}"),
-        })
+        }
     }
 
     /// Returns the URL at which executors reach the control API, or `None` if it is unknown or
     /// unreachable for them. `is_remote` means that they run on other machines.
     pub fn url_for_executors(&self, is_remote: bool) -> Option<String> {
-        let addr = self.listener.local_addr().ok()?.ip();
-        let is_unreachable = addr.is_unspecified() || (is_remote && addr.is_loopback());
-        self.advertised
-            .clone()
-            .or_else(|| self.url().filter(|_| !is_unreachable))
+        let mut addr = self.listener.local_addr().ok()?;
+        // A listener on all addresses accepts IPv4 even if its own address is IPv6.
+        if addr.ip().is_unspecified() {
+            addr.set_ip(Ipv4Addr::LOCALHOST.into());
+        }
+        let is_reachable = !(is_remote && addr.ip().is_loopback());
+        let own = || is_reachable.then(|| self.url_at(addr));
+        self.advertised.clone().or_else(own)
     }
 
     /// Makes the fleet pass a token and the CA certificates to its executors, if they are configured.
@@ -229,19 +235,13 @@ pub fn check_workers_can_report(file: &FleetFile, has_listen_address: bool) -> R
 /// Returns the address to listen on: `--listen`, or a free loopback port if a pool needs one.
 fn listen_address(options: &Options, file: &FleetFile) -> Result<Option<SocketAddr>, String> {
     check_workers_can_report(file, options.listen.is_some())?;
-    let pools = count_pools(file);
-    if options.listen.is_some() || pools == 0 {
+    if options.listen.is_some() || count_pools(file) == 0 {
         return Ok(options.listen);
     }
-    let reason = match file.cluster {
-        ClusterKind::Kube => {
-            "pool pods connect to the control API; pass --listen, --advertise and --token-file"
-        }
-        _ if pools < file.groups.len() => {
-            "a fleet with both pools and other groups requires --listen, and an engine for the \
-             other groups"
-        }
-        _ => return Ok(Some((Ipv4Addr::LOCALHOST, 0).into())),
-    };
-    Err(reason.into())
+    if file.cluster == ClusterKind::Kube {
+        let reason =
+            "pool pods connect to the control API; pass --listen, --advertise and --token-file";
+        return Err(reason.into());
+    }
+    Ok(Some((Ipv4Addr::LOCALHOST, 0).into()))
 }

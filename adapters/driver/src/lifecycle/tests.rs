@@ -4,8 +4,7 @@ use super::*;
 use crate::tally::Summary;
 use async_trait::async_trait;
 use evenkeel_core::{
-    ExecutorId,
-    output::{Cause, Evidence},
+    output::Notice,
     plan::{Class, GroupStatus, Reason, Unfilled, Unmet},
 };
 use std::{
@@ -96,12 +95,8 @@ impl FleetControl for Script {
         false
     }
 
-    fn registered(&self, executor: ExecutorId) {
-        self.record(format!("registered {executor}"));
-    }
-
-    fn drained(&self, executor: ExecutorId) {
-        self.record(format!("drained {executor}"));
+    fn stand_in(&self, mode: StandIn) {
+        self.record(format!("stand in {mode:?}"));
     }
 
     fn calls(&self) -> BTreeMap<&'static str, u64> {
@@ -177,7 +172,7 @@ fn default_options() -> RunOptions {
         run_for: None,
         until_converged: false,
         shutdown: Some(Shutdown::Delete),
-        act_as_engine: false,
+        stand_in: None,
         is_service: false,
         log: |_, _| {},
     }
@@ -472,7 +467,7 @@ async fn orphaned_run_ignores_one_signal() {
         )
         .await;
         assert_eq!(exit, expected);
-        assert_eq!(script.recorded(), ["shutdown Delete"]);
+        assert_eq!(script.recorded(), ["stand in Always", "shutdown Delete"]);
     }
 }
 
@@ -488,53 +483,4 @@ async fn broken_pipe_shuts_down_quietly() {
     assert_eq!(exit, Exit::Success);
     assert_eq!(script.recorded(), ["shutdown Delete"]);
     assert!(view.summary.is_none());
-}
-
-#[tokio::test(start_paused = true)]
-async fn run_can_act_as_engine() {
-    let executor = ExecutorId::new(1, 1);
-    let started = Notice::Started {
-        executor,
-        group: "small".into(),
-        node: None,
-        ip: None,
-        adopted: false,
-    };
-    let drain = Notice::Drain {
-        executor,
-        why: evenkeel_core::output::Why::Live4,
-        deadline: evenkeel_core::Time(0),
-    };
-    let lost = Notice::Lost {
-        executor,
-        cause: Cause::Released,
-        evidence: Arc::new(Evidence::default()),
-    };
-    let updates = || {
-        [
-            notice(started.clone()),
-            notice(drain.clone()),
-            notice(lost.clone()),
-        ]
-    };
-    let timed = |updates: [Update; 3]| {
-        updates
-            .into_iter()
-            .enumerate()
-            .map(|(at, update)| (at as u64, update))
-    };
-    let mut options = RunOptions {
-        run_for: Some(Span::seconds(1)),
-        ..default_options()
-    };
-    let mut script = Script::new(timed(updates()));
-    play(&options, &mut script).await;
-    assert_eq!(script.recorded(), ["shutdown Delete"]);
-    options.act_as_engine = true;
-    let mut script = Script::new(timed(updates()));
-    play(&options, &mut script).await;
-    assert_eq!(
-        script.recorded(),
-        ["registered 1-1", "drained 1-1", "shutdown Delete"]
-    );
 }

@@ -10,8 +10,9 @@ use evenkeel_core::{
     input::Shutdown,
     output::{Cause, Notice},
 };
+use evenkeel_port::util::host::process_space;
 use evenkeel_runtime::{
-    json as to_json,
+    Internals, json as to_json,
     pool::{EndReason, HireId, Step},
 };
 use futures::{
@@ -26,6 +27,8 @@ use tokio::sync::{mpsc, oneshot};
 /// What a client has asked to be sent.
 pub(super) struct Subscription {
     pub user: Option<User>,
+    /// Whether executors may get the client's directory and variables.
+    pub accepts_caller: bool,
     /// Whether the request has an id, so that its client understands all notices.
     pub is_resumable: bool,
     /// Whether to send the executors' output.
@@ -97,6 +100,9 @@ impl HireEvents {
             Step::Reserved(_, executor, versions) => {
                 let mut line = self.with_receipt("reserved", executor);
                 line["versions"] = json!(*versions);
+                if self.subscription.accepts_caller {
+                    line["host"] = process_space().into();
+                }
                 Some(line)
             }
             Step::Start(_, executor) | Step::Confirmed(_, executor) => {
@@ -183,6 +189,10 @@ impl HireEvents {
         else {
             return Some(line);
         };
+        let discarded = Internals(&self.api.handle).discarded_files(*executor);
+        if !discarded.is_empty() {
+            line["discarded"] = discarded.into();
+        }
         let shutdown = self.api.handle.requested_shutdown();
         let by_shutdown = matches!(cause, Cause::Killed | Cause::Released)
             && shutdown.is_some_and(|mode| mode != Shutdown::Leave);

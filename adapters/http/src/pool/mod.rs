@@ -3,6 +3,7 @@
 
 mod admission;
 mod events;
+mod launch;
 mod messages;
 mod monitor;
 mod output;
@@ -35,8 +36,9 @@ use futures::{
     FutureExt,
     stream::{self, Stream, StreamExt},
 };
+use launch::{Caller, launch_spec};
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use service::{ConnectionGuard, Launch, MAX_PENDING_HIRES, NewHire, Rejection};
 use std::{collections::BTreeMap, convert::Infallible, sync::Arc, time::Duration};
 use tokio::time::{sleep, timeout};
@@ -70,7 +72,8 @@ pub(super) struct Standby {
 /// Wait, as an executor of a pool, until hired
 ///
 /// The response has an empty line every 15 s. Its only other line is `{"args": […], "env": {…}}`:
-/// the arguments and environment that the executor must run with. If that line has
+/// the arguments and environment that the executor must run with. If it has `dir`, the client is the
+/// pool's owner on this machine, and the executor must change to that directory. If the line has
 /// `"confirm": true`, run only after `confirm` has succeeded. If the response ends without that
 /// line, or is silent for 45 s, repeat the request. Never repeat it after starting to run: the pool
 /// would give the client's arguments to another executor.
@@ -161,6 +164,7 @@ pub(super) struct Hire {
     /// The environment variables to set for each executor.
     #[serde(default)]
     env: BTreeMap<String, String>,
+    caller: Option<Caller>,
     /// Receipts of executors to keep that were hired over a connection that was lost.
     #[serde(default)]
     keep: Vec<String>,
@@ -194,7 +198,13 @@ pub(super) struct Hire {
 /// another one will come. The client also gets `waiting` with `reason`, `place` and `message`,
 /// `output` with base64 `data` and a `cursor` instead of `log`, and finally `done`. If the response
 /// ends earlier, repeat the request with `keep`, `cursors` and the `count` that is still needed.
+///
+/// If the pool would accept `caller`, `reserved` has `host`, which identifies the driver's machine by
+/// its boot id and PID namespace. A client that runs there repeats the request with `keep` and
+/// `caller` instead of sending `start`. `discarded` in `lost` names up to 100 files that a local
+/// process has left in its private directory.
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/hires", request_body = Hire,
+    params(("large" = Option<bool>, Query, description = "With full access, raises the body's limit from 256 KiB to 1.5 MiB, to make room for `caller`")),
     responses((status = 200, content_type = "application/x-ndjson", body = String),
         (status = 403, body = Problem, description = "A receipt was not issued to this user"),
         (status = 409, body = Problem, description = "The pool does not exist, or has other versions"),
@@ -207,11 +217,13 @@ pub(super) async fn hire(
     headers: HeaderMap,
     hire: Result<Json<Hire>, JsonRejection>,
 ) -> Result<Response, Problem> {
-    let Json(hire) = hire?;
+    let Json(mut hire) = hire?;
     let user = match access {
         Access::Hire(user) => Some(user),
         _ => None,
     };
+    let accepts_caller = user.is_none() && Internals(&api.handle).runs_processes();
+    hire.caller = hire.caller.filter(|_| accepts_caller);
     let count = hire.count.unwrap_or(hire.keep.is_empty().into());
     let keep = hire
         .keep
@@ -232,6 +244,7 @@ pub(super) async fn hire(
     };
     let subscription = Subscription {
         user,
+        accepts_caller,
         is_resumable: hire.id.is_some(),
         log: hire.log,
         cursors: cursors(&hire)?,
@@ -240,8 +253,8 @@ pub(super) async fn hire(
     let length = length.and_then(|length| length.to_str().ok()?.parse().ok());
     let name = ask.user.clone();
     let new = NewHire {
+        launch_spec: launch_spec(&hire, &Internals(&api.handle).variable_names(&ask.group))?,
         ask,
-        launch_spec: launch_spec(&hire)?,
         cost: budget::cost(length.unwrap_or(MAX_HIRE_BYTES), hire.log),
         terms: terms(hire)?,
         slot: peer.slot.clone(),
@@ -349,21 +362,6 @@ fn select_pool(api: &Api, name: Option<&str>) -> Result<Group, Problem> {
 fn not_a_pool(group: &str) -> Problem {
     let reason = format!("group {group} is not a pool; set `pool: true` in its spec");
     Problem::new(StatusCode::CONFLICT, reason)
-}
-
-/// Builds the line that is sent to hired executors. Rejects arguments and variables that cannot be
-/// passed to a process.
-fn launch_spec(Hire { args, env, .. }: &Hire) -> Result<Bytes, Problem> {
-    let is_valid_name = |name: &String| !name.is_empty() && !name.contains(['=', '\0']);
-    let mut texts = args.iter().chain(env.values());
-    let reason = if !env.keys().all(is_valid_name) {
-        "env: variable names must not be empty or contain = or NUL"
-    } else if texts.any(|text| text.contains('\0')) {
-        "args and env must not contain NUL characters"
-    } else {
-        return Ok(as_line(&json!({"args": args, "env": env})));
-    };
-    Err(invalid(reason))
 }
 
 fn as_line(value: &Value) -> Bytes {

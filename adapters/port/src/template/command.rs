@@ -51,14 +51,28 @@ fn collect_unused(
 /// Expands `$(NAME)` as Kubernetes does. `$$` becomes `$`, and references to undefined variables
 /// are left unchanged.
 pub fn expand<'a>(text: &str, lookup: impl Fn(&str) -> Option<&'a [u8]>) -> Vec<u8> {
+    expand_forms(text, &[("$(", ')')], lookup)
+}
+
+/// Like [`expand`], but also expands `${NAME}`. This is for the values of variables, which no shell
+/// expands later.
+pub fn expand_value<'a>(text: &str, lookup: impl Fn(&str) -> Option<&'a [u8]>) -> Vec<u8> {
+    expand_forms(text, &[("$(", ')'), ("${", '}')], lookup)
+}
+
+/// Each of `forms` is the text before and after a variable's name.
+fn expand_forms<'a>(
+    text: &str,
+    forms: &[(&str, char)],
+    lookup: impl Fn(&str) -> Option<&'a [u8]>,
+) -> Vec<u8> {
     let mut expanded = Vec::new();
     let mut rest = text;
     while let Some(at) = rest.find('$') {
         expanded.extend(rest[..at].bytes());
         rest = &rest[at..];
-        let variable = rest
-            .strip_prefix("$(")
-            .and_then(|rest| rest.split_once(')'));
+        let mut forms = forms.iter();
+        let variable = forms.find_map(|(open, close)| rest.strip_prefix(open)?.split_once(*close));
         if let Some(after) = rest.strip_prefix("$$") {
             expanded.push(b'$');
             rest = after;

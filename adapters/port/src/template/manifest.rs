@@ -1,6 +1,7 @@
 //! Builds an executor's pod manifest from its group's template.
 
 use super::{ClaimMount, PodTemplate, claim, extras::Extras};
+use crate::environment::PRIVATE_DIR_ENV_VAR;
 use evenkeel_api::{labels, pod::OwnerReference};
 use evenkeel_core::{ExecutorId, Group, Name};
 use serde_json::{Value, json};
@@ -98,7 +99,8 @@ impl PodTemplate {
         });
         let mut variables: Vec<Value> = plain.chain(secret).collect();
         if !self.injects_env() {
-            variables.clear();
+            // This variable isolates a pool's process, which never sees it.
+            variables.retain(|variable| variable["name"] == PRIVATE_DIR_ENV_VAR);
         }
         add_variables(&mut pod, &variables);
         // This runs for every pod, and `Display` would pass each token through a formatter.

@@ -159,6 +159,10 @@ impl PodTemplate {
         // Sort the keys, so that the hash does not depend on serde_json's `preserve_order` feature.
         let mut canonical = restricted.as_ref().unwrap_or(&pod).clone();
         options::remove_annotation(&mut canonical, options::CLAIM_FIELDS);
+        // Up to 0.3.0, an empty `inherit_env` added no annotation, and hashes must not change.
+        if canonical["metadata"]["annotations"][labels::INHERIT_ENV] == "" {
+            options::remove_annotation(&mut canonical, labels::INHERIT_ENV);
+        }
         canonical.sort_all_objects();
         Self {
             hash: fnv1a(canonical.to_string().as_bytes()),
@@ -204,6 +208,19 @@ impl PodTemplate {
     #[must_use]
     pub fn main_container(&self) -> &str {
         main_container_of(&self.pod).as_str().unwrap_or_default()
+    }
+
+    /// Returns the names of the variables that the containers' `env` sets.
+    #[doc(hidden)]
+    pub fn variable_names(&self) -> impl Iterator<Item = &str> {
+        let containers = self.pod["spec"]["containers"]
+            .as_array()
+            .into_iter()
+            .flatten();
+        let variables = containers.filter_map(|container| container["env"].as_array());
+        variables
+            .flatten()
+            .filter_map(|variable| variable["name"].as_str())
     }
 
     /// Returns the difference between the main container's memory limit and request, in bytes, or 0

@@ -55,6 +55,12 @@ pub fn host_and_boot() -> String {
     format!("{}:{}", hostname(), boot_id()).replace(['/', ' '], "_")
 }
 
+/// Returns an id that the processes of one machine share, unless they are in different containers.
+/// Other machines cannot guess it.
+pub fn process_space() -> String {
+    format!("{}:{}", boot_id(), pid_namespace())
+}
+
 /// Returns whether the process with this PID and start time has exited.
 pub fn is_gone(pid: u32, start: &str) -> bool {
     match Stat::of(pid).ok() {

@@ -2,8 +2,15 @@
 
 use super::Handle;
 use crate::{message::Message, pool_pods::PodRetention};
-use evenkeel_core::{ExecutorId, Span, fleet::Event, output::Notice};
-use evenkeel_port::util::lock;
+use evenkeel_core::{
+    ExecutorId, Group, Span,
+    fleet::{Event, StandIn},
+    output::Notice,
+};
+use evenkeel_port::{
+    template::PodTemplate,
+    util::{inspect, lock},
+};
 use std::ops::Deref;
 
 /// A [`Handle`] with the additional methods for the control API, the driver and the operator. The
@@ -21,6 +28,31 @@ impl Internals<'_> {
     /// after the last drain.
     pub fn limit_shutdown(self, limit: Span) {
         let _ = self.send(Message::Event(Event::LimitShutdown(limit)));
+    }
+
+    /// Makes the fleet register executors and confirm their drains in place of an engine.
+    pub fn stand_in(self, mode: StandIn) {
+        let _ = self.send(Message::Event(Event::StandIn(mode)));
+    }
+
+    /// Returns whether the executors are processes on this machine.
+    pub fn runs_processes(self) -> bool {
+        self.cluster.info().runs_processes
+    }
+
+    /// Returns the names of the variables that the group's newest template sets.
+    pub fn variable_names(self, group: &Group) -> Vec<String> {
+        let requests = lock(&self.desired).requests.clone();
+        let templates = &requests.templates;
+        let newest = templates.newest(group).and_then(|hash| templates.get(hash));
+        let newest = newest.map(|template| template.of(ExecutorId::new(1, 1)));
+        let names = newest.iter().flat_map(PodTemplate::variable_names);
+        names.map(str::to_owned).collect()
+    }
+
+    /// Returns the files that are deleted with a pool's terminated executor.
+    pub fn discarded_files(self, executor: ExecutorId) -> Vec<String> {
+        inspect(&*self.cluster).discarded_files(&executor.pod_name(&self.fleet))
     }
 
     /// Keeps the pod of a pool's executor until 20 s after the guard is dropped, unless it is

@@ -12,7 +12,8 @@ use evenkeel_core::{
     observed::{Outcome, Refusal},
 };
 use evenkeel_port::{
-    AvoidedNodes, Cluster, Observer, PRIVATE_DIR_ENV_VAR, Request, Step, template::Extras,
+    AvoidedNodes, Cluster, Observer, Request, Step, environment::PRIVATE_DIR_ENV_VAR,
+    template::Extras,
 };
 use std::sync::Arc;
 use tokio::time::timeout;

@@ -130,7 +130,7 @@ public final class Fleet {
     if (Stream.of("/usr/bin/setsid", "/bin/setsid").anyMatch(path -> Files.isExecutable(Path.of(path)))) {
       command.add("setsid");
     }
-    command.addAll(List.of(binary, "run", fleetFile.path.toString(), "--listen", "127.0.0.1:0",
+    command.addAll(List.of(binary, "run", fleetFile.path.toString(), "--listen", "127.0.0.1:0", "--external-engine",
         "--token-file", tokenFile.path.toString(), "--format", "json", "--with-parent"));
     command.addAll(provider.options());
     Map<String, String> environment = new HashMap<>(provider.environment());
