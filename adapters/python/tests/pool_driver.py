@@ -47,7 +47,7 @@ def write_certificates(directory: Path) -> None:
 
 
 class PoolDriver:
-    """Runs a pool with one user, `ada`."""
+    """Runs a pool with one user, `ada`, besides its `owner`."""
 
     def __init__(self, directory: Path, target: int, *, limit: int = 10, tls: bool = False, **keys: Any) -> None:
         self.directory = directory
@@ -108,12 +108,12 @@ class PoolDriver:
         children = psutil.Process(self._process.pid).children(recursive=True)
         return [child.pid for child in children if child.cmdline()[1:3] == list(STANDBY[1:3])]
 
-    def reference(self, **options: Any) -> Pool:
-        return Pool(self.url, token_file=self.directory / "ada", ca_file=self.ca_file, **options)
+    def reference(self, user: str = "ada", **options: Any) -> Pool:
+        return Pool(self.url, token_file=self.directory / user, ca_file=self.ca_file, **options)
 
-    def hire(self, *args: str, cwd: Path | None = None) -> subprocess.Popen[bytes]:
+    def hire(self, *args: str, cwd: Path | None = None, user: str = "ada") -> subprocess.Popen[bytes]:
         """Starts `evenkeel hire` with pipes for all three streams."""
-        argv = [find_command(), "hire", self.url, f"--token-file={self.directory / 'ada'}"]
+        argv = [find_command(), "hire", self.url, f"--token-file={self.directory / user}"]
         argv += [f"--ca-file={self.ca_file}"] if self.ca_file else []
         pipe = subprocess.PIPE
         self._clients.append(subprocess.Popen([*argv, *args], cwd=cwd, bufsize=0, stdin=pipe, stdout=pipe, stderr=pipe))

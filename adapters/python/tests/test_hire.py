@@ -6,6 +6,7 @@ import os
 import select
 import signal
 import subprocess
+import sys
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
@@ -57,6 +58,40 @@ def test_script_and_files_are_sent(make_pool: MakePool, tmp_path: Path) -> None:
     (tmp_path / "job.py").write_text("import helper, sys; print(helper.NAME, open(sys.argv[1]).read())")
     job = make_pool(1).hire("--file=data/input", "--file=helper.py", "--", "job.py", "data/input", cwd=tmp_path)
     assert finish(job)[:2] == (0, b"helper content\n")
+
+
+@pytest.mark.parametrize("seed", ["6640", "1"])
+def test_owners_job_runs_as_in_a_shell(make_pool: MakePool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: str) -> None:
+    monkeypatch.delenv("PYTHONHASHSEED", raising=False)
+    pool = make_pool(1)
+    (tmp_path / "library").mkdir()
+    (tmp_path / "library/on_path.py").touch()
+    (tmp_path / "beside.py").touch()
+    monkeypatch.setenv("PYTHONPATH", "library", prepend=os.pathsep)
+    for name, value in {"TZ": "JST-9", "TMPDIR": str(tmp_path), "PYTHONHASHSEED": seed}.items():
+        monkeypatch.setenv(name, value)
+    code = """
+import beside, on_path, os, sys, tempfile, time
+print(os.getcwd(), tempfile.gettempdir(), time.localtime(0).tm_hour, hash("key"))
+print("distributed" in sys.modules, file=sys.stderr)
+"""
+    expected = subprocess.run([sys.executable, "-c", code], cwd=tmp_path, capture_output=True, check=True).stdout
+    status, out, err = finish(pool.hire("--", "-c", code, cwd=tmp_path, user="owner"))
+    assert (status, out) == (0, expected)
+    assert err.endswith(b"True\n" if seed == "6640" else b"False\n"), "only another seed needs a new process"
+
+
+def test_owners_file_from_elsewhere_overwrites_and_leaves_nothing(make_pool: MakePool, tmp_path: Path) -> None:
+    pool, work = make_pool(1), tmp_path / "work"
+    work.mkdir()
+    (tmp_path / "input").write_text("sent")
+    arguments = ("--file=../input", "--", "-c", "open('output', 'w').write(open('input').read())")
+    assert finish(pool.hire(*arguments, cwd=work, user="owner"))[0] == 0
+    assert {path.name: path.read_text() for path in work.iterdir()} == {"output": "sent"}
+    (work / "input").write_text("mine")
+    status, _, err = finish(pool.hire(*arguments, cwd=work, user="owner"))
+    assert (status, (work / "input").read_text()) == (1, "mine")
+    assert b"differs from the --file of that name" in err
 
 
 def test_python_as_the_first_argument_is_explained(make_pool: MakePool) -> None:

@@ -7,6 +7,7 @@ import importlib
 import os
 import ssl
 import sys
+import tempfile
 import uuid
 from collections.abc import Callable
 from contextlib import suppress
@@ -108,6 +109,17 @@ def test_missing_module_fails_the_task_and_spares_the_worker(
     client.upload_file(str(tmp_path / "beside.py"), load=False)
     assert client.submit(answer, pure=False).result(TIMEOUT) == 42
     assert list(cluster.workers) == ["1-1"]
+
+
+def test_files_in_a_private_directory_cause_a_warning(
+    make_pool: MakePool, make_cluster: MakeCluster, caplog: pytest.LogCaptureFixture
+) -> None:
+    cluster = make_cluster(1, pool=make_pool(1).reference())
+    with Client(cluster) as client:
+        client.submit(tempfile.mkdtemp).result(TIMEOUT)
+        client.submit(os.mkdir, "out.zarr").result(TIMEOUT)
+    cluster.close()
+    assert "a task wrote 'out.zarr' into the private directory" in caplog.text
 
 
 def test_wrong_url_is_raised(make_pool: MakePool) -> None:

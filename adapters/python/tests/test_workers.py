@@ -55,10 +55,11 @@ def test_invalid_options_are_rejected(options: dict[str, Any]) -> None:
     [
         ({"planned_memory": 5}, ["--memory-limit", "5"], None),
         ({"memory": "1GiB"}, ["--memory-limit", str(1 << 30)], str(1 << 30)),
+        ({"memory": 5, "dask_limit_only": True}, ["--memory-limit", "5"], None),
         ({"memory": 0}, ["--memory-limit", "0"], None),
     ],
 )
-def test_only_an_explicit_memory_limit_is_enforced(options: dict[str, Any], planned: list[str], limit: str | None) -> None:
+def test_only_memory_limits_the_whole_process_tree(options: dict[str, Any], planned: list[str], limit: str | None) -> None:
     (container,) = Workers(**options).group("tcp://10.0.0.1:8786", 1)["template"]["spec"]["containers"]
     index = container["command"].index("--memory-limit")
     assert container["command"][index : index + 2] == planned

@@ -15,6 +15,7 @@ from dask_evenkeel.pool import Pool
 
 if TYPE_CHECKING:
     from dask_evenkeel.cluster import EvenkeelCluster, WorkersFailed
+    from dask_evenkeel.connection import connect
 
 __all__ = [
     "AsyncFleet",
@@ -26,6 +27,7 @@ __all__ = [
     "Pool",
     "Run",
     "WorkersFailed",
+    "connect",
     "find_command",
 ]
 
@@ -36,4 +38,8 @@ def __getattr__(name: str) -> Any:
         from dask_evenkeel import cluster
 
         return getattr(cluster, name)
+    if name == "connect":
+        from dask_evenkeel.connection import connect
+
+        return connect
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

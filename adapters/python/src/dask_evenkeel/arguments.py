@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import hashlib
 import math
+import re
 from collections.abc import Mapping
 from typing import Any
 
 from dask.system import CPU_COUNT
 from distributed.deploy.utils import nprocesses_nthreads
 from distributed.security import Security
+
+from dask_evenkeel.isolation import generate_security
 
 #: Maps `LocalCluster`'s scheduler arguments to the names that `Scheduler` uses.
 SCHEDULER = {
@@ -23,6 +27,12 @@ SCHEDULER = {
 }
 #: Options of `dask worker` that the cluster sets itself.
 RESERVED = {"scheduler", "nanny", "n_workers", "name", "nthreads", "memory_limit", "resources", "preload_argv"}
+
+
+def fleet_name(name: str) -> str:
+    """Returns a cluster's name as a fleet's: a DNS label of at most 40 characters. Different names stay different."""
+    label = re.sub("[^a-z0-9]", "-", name.lower())[:40].strip("-")
+    return name if label == name else f"{label[:31] or 'dask'}-{hashlib.sha256(name.encode()).hexdigest()[:8]}"
 
 
 def workers_and_threads(n_workers: int | None, threads: int | None) -> tuple[int, int]:
@@ -42,7 +52,7 @@ def for_scheduler(kwargs: dict[str, Any], overrides: Mapping[str, Any]) -> dict[
     options |= {**(kwargs.pop("scheduler_kwargs", None) or {}), **overrides}
     security = options.get("security")
     if security is True:
-        options["security"] = Security.temporary()
+        options["security"] = generate_security()
     elif not security:
         options.pop("security", None)
     elif not isinstance(security, (Security, dict)):

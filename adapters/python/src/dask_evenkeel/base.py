@@ -33,6 +33,8 @@ class ClusterBase(Cluster):
     _api: AsyncFleet | None
     #: Names of the workers that have been released and are draining.
     _draining: set[str]
+    #: Names of the draining workers that were removed by adaptive scaling.
+    _removed_by_adaptive: set[str]
     #: Groups that are in backoff because their workers fail to start, with the reason.
     _failing: dict[str, str]
     _tasks: set[asyncio.Future[Any]]
@@ -42,6 +44,10 @@ class ClusterBase(Cluster):
         if self._api is None:
             raise RuntimeError("the cluster has not been started; await it first")
         return self._api
+
+    @property
+    def _is_adapting(self) -> bool:
+        return self._adaptive is not None and self._adaptive.state != "stopped"
 
     def _connected(self) -> dict[str, WorkerState]:
         # The user's thread calls this while the scheduler's thread changes the workers. A plain dict's view is copied

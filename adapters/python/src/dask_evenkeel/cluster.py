@@ -5,11 +5,13 @@ from __future__ import annotations
 import asyncio
 import atexit
 import logging
+import os
 import time
 import uuid
 import weakref
 from collections.abc import Generator, Mapping, Sequence
 from contextlib import ExitStack, suppress
+from pathlib import Path
 from typing import Any, ClassVar, TypeVar
 
 from distributed.core import Status, rpc
@@ -17,7 +19,7 @@ from distributed.security import Security
 from distributed.system import MEMORY_LIMIT
 from distributed.utils import format_dashboard_link, silence_logging_cmgr
 
-from dask_evenkeel import arguments, isolation
+from dask_evenkeel import arguments, connection, isolation
 from dask_evenkeel.base import GROUP, REQUEST_ERRORS, logger
 from dask_evenkeel.command import CommandError, Run
 from dask_evenkeel.dashboard import Dashboard
@@ -29,6 +31,7 @@ from dask_evenkeel.pending import PendingWorkers, WorkersFailed
 from dask_evenkeel.pool import Pool
 from dask_evenkeel.scaling import Scaling, memory_per_worker, validate_count
 from dask_evenkeel.scheduler import EvenkeelScheduler
+from dask_evenkeel.worker_program import CLOSE_TIMEOUT
 from dask_evenkeel.workers import Workers, pod_environment, worker_environment
 
 __all__ = [
@@ -59,7 +62,7 @@ class EvenkeelCluster(Scaling, PendingWorkers):
 
     A worker that dies is replaced. Scaling down moves its results to other workers first. The workers exit when this
     process does, even if it is killed. The scheduler and the workers require a TLS key that the cluster generates, and the
-    dashboard requires the token in `dashboard_link`, unless you pass `security=False`.
+    dashboard requires the token in `dashboard_link`, unless you pass `security=False`. Other programs use `connect`.
 
     >>> cluster = EvenkeelCluster(n_workers=4)
     >>> client = cluster.get_client()
@@ -76,7 +79,7 @@ class EvenkeelCluster(Scaling, PendingWorkers):
     namespace, context
         Where the pods run. The defaults come from the kubeconfig or, inside a cluster, from this program's pod.
     name
-        The fleet's name, which is also the prefix of its pod names.
+        The cluster's name, by which `connect` finds it. The names of its fleet and pods are derived from it.
     config
         Settings of the fleet, as under `config` in a fleet file.
     scheduler_options
@@ -125,7 +128,8 @@ class EvenkeelCluster(Scaling, PendingWorkers):
         if not like_local.pop("processes", True):
             raise ValueError("processes=False is not supported; use LocalCluster to run workers as threads")
         limit = like_local.pop("memory_limit", "auto")
-        if memory is None and limit != "auto":
+        has_dask_limit = memory is None and limit != "auto"
+        if has_dask_limit:
             memory = MEMORY_LIMIT * limit if isinstance(limit, float) and limit <= 1 else limit or 0
         interval = like_local.pop("scheduler_sync_interval", 1)
         security = {**like_local, **(like_local.get("scheduler_kwargs") or {}), **(scheduler_options or {})}.get("security")
@@ -147,6 +151,7 @@ class EvenkeelCluster(Scaling, PendingWorkers):
             template=template,
             keys=keys or {},
             pool=pool,
+            dask_limit_only=has_dask_limit and not are_pods,
         )
         self._groups = {GROUP: workers}
         self._targets = {GROUP: n_workers}
@@ -161,9 +166,14 @@ class EvenkeelCluster(Scaling, PendingWorkers):
         self._guard: TokenGuard | None = None
         self._directory: ClusterDirectory | None = None
         self._run: Run | None = None
+        # A restarted command gets the same groups, variables and directory, so that late workers start like the first ones.
+        self._group_keys = {}
+        self._env: dict[str, str] = {}
+        self._cwd = os.getcwd()
         self._api: AsyncFleet | None = None
         self._tasks: set[asyncio.Future[Any]] = set()
         self._draining: set[str] = set()
+        self._removed_by_adaptive = set()
         self._chosen_for_removal: set[str] = set()
         self._names = {}
         self._group_by_worker = {}
@@ -204,6 +214,13 @@ class EvenkeelCluster(Scaling, PendingWorkers):
             link = str(super().dashboard_link)
         return f"{link}{'&' if '?' in link else '?'}token={self._guard.token}" if link and self._guard else link
 
+    @property
+    def connection_file(self) -> Path:
+        """The file with the cluster's address and key. A copy lets another user or machine `connect`, and run any code here."""
+        if self._directory is None:
+            raise RuntimeError("the cluster has not been started; await it first")
+        return self._directory.path / connection.FILE_NAME
+
     # Startup and shutdown
 
     async def _start(self) -> None:
@@ -228,10 +245,16 @@ class EvenkeelCluster(Scaling, PendingWorkers):
                 self._guard = TokenGuard(scheduler.http_server, scheduler.http_application, options.get("http_prefix", "/"))
             self.scheduler = await scheduler
             self.security = security = self.scheduler.security
-            isolation.register(self.scheduler.address, security)
+            self.scheduler.on_restart = lambda worker: self._spawn(self._watch_restart(worker))
+            isolation.admit_own_clients()
             self.scheduler_comm = rpc(self.scheduler.address, connection_args=security.get_connection_args("client"))
+            self._directory = ClusterDirectory()
+            self._group_keys[GROUP] = self._groups[GROUP].group(self.scheduler.address, 0, self._network)
+            self._env = pod_environment(security) if self._are_pods else worker_environment(security, pool)
             await self._run_fleet()
             await super()._start()
+            details = str(self.name), self.scheduler_address, self.dashboard_link, isolation.client_arguments(security)
+            connection.publish(connection.Connection(*details), security, self.connection_file)
             self._scheduler_watcher = asyncio.ensure_future(self._close_with_scheduler())
             self._spawn(self._supervise())
             self._spawn(self._fail_unrunnable_tasks())
@@ -270,9 +293,9 @@ class EvenkeelCluster(Scaling, PendingWorkers):
 
     def _fleet_file(self) -> dict[str, Any]:
         """Returns the fleet file for the current groups and targets."""
-        groups = {name: self._group_file(name) for name in self._groups}
+        groups = {name: {**keys, "target": self._targets[name]} for name, keys in self._group_keys.items()}
         file = {
-            "fleet": self.name,
+            "fleet": arguments.fleet_name(str(self.name)),
             "cluster": "kube" if self._are_pods else "process",
             "shutdown": "delete",
             "config": self._config,
@@ -281,10 +304,9 @@ class EvenkeelCluster(Scaling, PendingWorkers):
         return {**file, "namespace": self._namespace} if self._namespace else file
 
     async def _run_fleet(self) -> None:
-        arguments = ["--context", self._context] if self._context else []
-        env = (pod_environment if self._are_pods else worker_environment)(self.scheduler.security)
-        self._directory = self._directory or ClusterDirectory()
-        starting = asyncio.ensure_future(asyncio.to_thread(Run, self._directory.path, self._fleet_file(), arguments, env))
+        options = ["--external-engine", *(["--context", self._context] if self._context else [])]
+        start = asyncio.to_thread(Run, self.connection_file.parent, self._fleet_file(), options, self._env, cwd=self._cwd)
+        starting = asyncio.ensure_future(start)
         try:
             self._run = await asyncio.shield(starting)
         except asyncio.CancelledError:
@@ -336,9 +358,13 @@ class EvenkeelCluster(Scaling, PendingWorkers):
         for task in list(self._tasks):
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)
+        if self._directory:
+            connection.withdraw(self.scheduler_address, self.connection_file)
         if self._api:
             with suppress(*REQUEST_ERRORS):
                 await self._fleet.shutdown("delete")
+        if self.scheduler and any(workers.pool for workers in self._groups.values()):
+            await self._close_hired_workers()
         # Close the scheduler before waiting for the pods: their workers exit at its request, but otherwise use their whole grace
         # period.
         if self.scheduler and self._are_pods:
@@ -349,12 +375,19 @@ class EvenkeelCluster(Scaling, PendingWorkers):
             # An unreachable Kubernetes cluster may take longer. The command then keeps retrying after this process exits.
             has_exited = await _wait_for_exit(self._run, 60)
         if self.scheduler:
-            isolation.unregister(self.scheduler.address)
             await self.scheduler.close()
         if self._directory and has_exited:
             self._directory.remove()
         self._silence.close()
         await super()._close()
+
+    async def _close_hired_workers(self) -> None:
+        """Waits for the teardown of hired workers, because the fleet waits only for their local proxies."""
+        for address in self.scheduler.workers:
+            self.scheduler.close_worker(address)
+        deadline = time.monotonic() + CLOSE_TIMEOUT
+        while self.scheduler.workers and self.scheduler.status == Status.running and time.monotonic() < deadline:
+            await asyncio.sleep(0.02)
 
     def __await__(self: Self) -> Generator[Any, None, Self]:
         async def started() -> Self:

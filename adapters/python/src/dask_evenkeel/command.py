@@ -59,7 +59,7 @@ class Run:
     """An `evenkeel run` process that serves the control API on a free local port.
 
     The command exits when this process does, even if it is killed. `folder` is an existing directory for the fleet file, the
-    token and the state of local executors.
+    token and the state of local executors. `env` and `cwd` are the command's, and default to this process's.
 
     >>> run = Run(folder, {"fleet": "demo", "cluster": "process", "groups": {"workers": {"command": ["sleep", "60"]}}})
     >>> Fleet(run.url, run.token).scale("workers", 2)
@@ -72,10 +72,11 @@ class Run:
         arguments: Sequence[str] = (),
         env: Mapping[str, str] | None = None,
         timeout: float = 30.0,
+        cwd: str | os.PathLike[str] | None = None,
     ) -> None:
         #: The control API's bearer token, which keeps other local users out.
         self.token = secrets.token_urlsafe(32)
-        folder = Path(folder)
+        folder = Path(folder).absolute()
         file, token = folder / "fleet.json", folder / "token"
         for path, text in ((file, json.dumps(fleet)), (token, self.token)):
             path.unlink(missing_ok=True)
@@ -97,6 +98,7 @@ class Run:
                 stdin=read_end,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,
+                cwd=cwd,
                 env=None if env is None else dict(env),
                 # Ctrl-C in a terminal should interrupt this program, not its fleet.
                 start_new_session=True,

@@ -13,32 +13,14 @@ from typing import Any
 import cloudpickle
 import dask.config
 
+from dask_evenkeel.worker_program import CONFIG_VARIABLE, PICKLED_KEY
+
+__all__ = ["CONFIG_VARIABLE", "serialize_config"]
+
 logger = logging.getLogger("dask_evenkeel.cluster")
 
-#: The environment variable from which Dask reads inherited config, as base64-encoded JSON.
-CONFIG_VARIABLE = "DASK_INTERNAL_INHERIT_CONFIG"
-#: The config key under which the pickled values travel, as a list of (key path, base64-encoded pickle).
-PICKLED_KEY = "evenkeel-pickled"
 #: Maximum total size of the pickles in bytes. They are base64-encoded twice, and Linux limits a variable to 128 KiB.
 MAX_PICKLED_BYTES = 48 * 1024
-
-#: The part of the worker program that restores the pickled values. It runs before `distributed` is imported, which already reads
-#: config. A worker from a pool may lack a module that a value needs; it then starts without that value.
-RESTORE_PICKLED = f"""
-import base64, pickle
-pickled = dask.config.config.pop({PICKLED_KEY!r}, [])
-for path, data in pickled:
-    try:
-        value, parent = pickle.loads(base64.b64decode(data)), dask.config.config
-        for key in path[:-1]:
-            parent = parent.setdefault(dask.config.canonical_name(key, parent), {{}})
-        parent[dask.config.canonical_name(path[-1], parent)] = value
-    except Exception as error:
-        print("cannot restore the Dask setting", ".".join(path) + ":", repr(error), file=sys.stderr)
-if pickled:  # DASK_* variables override inherited config
-    variables = {{name: value for name, value in os.environ.items() if name != {CONFIG_VARIABLE!r}}}
-    dask.config.update(dask.config.config, dask.config.collect_env(variables))
-""".strip()
 
 
 def serialize_config(overrides: Mapping[str, Any]) -> str:
@@ -57,6 +39,7 @@ class _Encoder:
     """Splits a config into its JSON part and a list of pickled values."""
 
     def __init__(self) -> None:
+        #: Pairs of a key path and a base64-encoded pickle.
         self.pickled: list[tuple[list[str], str]] = []
         self._remaining_bytes = MAX_PICKLED_BYTES
 

@@ -6,6 +6,7 @@ import fcntl
 import os
 import shutil
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 
 PREFIX = "dask-evenkeel-"
@@ -56,13 +57,25 @@ def is_unlocked(lock: Path) -> bool:
         os.close(file)
 
 
-def remove_stale_directories() -> None:
-    """Removes this user's cluster directories whose program and fleet have both exited."""
+def _own_directories() -> Iterator[Path]:
+    """Yields this user's cluster directories."""
     for path in Path(tempfile.gettempdir()).glob(f"{PREFIX}*"):
         try:
             is_owned = path.lstat().st_uid == os.getuid() and path.is_dir() and not path.is_symlink()
         except OSError:
             continue
+        if is_owned:
+            yield path
+
+
+def running_directories() -> list[Path]:
+    """Returns this user's cluster directories whose program is running."""
+    return [path for path in _own_directories() if not is_unlocked(path / "lock")]
+
+
+def remove_stale_directories() -> None:
+    """Removes this user's cluster directories whose program and fleet have both exited."""
+    for path in _own_directories():
         fleet_lock = path / "state" / "lock"
-        if is_owned and is_unlocked(path / "lock") and (not fleet_lock.exists() or is_unlocked(fleet_lock)):
+        if is_unlocked(path / "lock") and (not fleet_lock.exists() or is_unlocked(fleet_lock)):
             _remove(path)

@@ -294,6 +294,11 @@ class AsyncFleet:
         life: Life = await self._request(("GET", f"/v1/executors/{quote(str(executor), safe='')}", None))
         return life
 
+    async def _log(self, executor: str, lines: int) -> str:
+        """Returns the last `lines` of an executor's output."""
+        async with self._transport.stream("GET", f"/v1/executors/{quote(executor, safe='')}/log?tail={lines}") as response:
+            return (await with_timeout(response.read(), self._transport.timeout)).decode(errors="replace")
+
     async def scale(
         self, group: str, target: int | None = None, *, release: Iterable[str] = (), kill: Iterable[str] = ()
     ) -> None:

@@ -2,13 +2,19 @@
 
 from __future__ import annotations
 
+import datetime
 import logging
 import os
 from collections.abc import Mapping
 from typing import Any
 
 import dask.config
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import rsa
 from distributed.security import Security
+
+from dask_evenkeel.connection import credentials_for, extend_client
 
 logger = logging.getLogger("dask_evenkeel.cluster")
 
@@ -17,9 +23,6 @@ LOOPBACK = "127.0.0.1"
 DASHBOARD_PORT = 8787
 #: The Dask setting that names the function from which a client gets the credentials for an address.
 LOADER_SETTING = "distributed.client.security-loader"
-
-#: The credentials of this program's running clusters, by the scheduler's address.
-_by_address: dict[str, Security] = {}
 
 
 def isolate(options: Mapping[str, Any], *, is_pool_shared: bool) -> dict[str, Any]:
@@ -37,7 +40,27 @@ def isolate(options: Mapping[str, Any], *, is_pool_shared: bool) -> dict[str, An
     if protocol.removesuffix("://") not in ("tls", "wss"):
         logger.warning("protocol %r does not use TLS, so anyone who can reach this cluster can run code in it", protocol)
         return isolated
-    return {**isolated, "security": Security.temporary()}
+    return {**isolated, "security": generate_security()}
+
+
+def generate_security() -> Security:
+    """Returns a new key for all roles, with a certificate that is valid at any time.
+
+    That of `Security.temporary` is valid for a year from now, which excludes nodes whose clock lags, and long-lived clusters.
+    """
+    key = rsa.generate_private_key(public_exponent=65537, key_size=2048)
+    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "dask-internal")])
+    validity = datetime.datetime(1970, 1, 2), datetime.datetime(9999, 12, 31)
+    builder = x509.CertificateBuilder(name, name, key.public_key(), x509.random_serial_number(), *validity)
+    builder = builder.add_extension(x509.SubjectAlternativeName([x509.DNSName("dask-internal")]), critical=False)
+    pem = serialization.Encoding.PEM
+    cert = builder.sign(key, hashes.SHA256()).public_bytes(pem).decode()
+    files = {
+        "cert": cert,
+        "key": key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()).decode(),
+    }
+    roles = {f"tls_{role}_{kind}": text for role in ("client", "scheduler", "worker") for kind, text in files.items()}
+    return Security(require_encryption=True, tls_ca_file=cert, **roles)
 
 
 def _on_loopback(address: Any) -> Any:
@@ -48,21 +71,28 @@ def _on_loopback(address: Any) -> Any:
     return f"{LOOPBACK}:{port}" if port.isdigit() else address
 
 
-def register(address: str, security: Security) -> None:
-    """Lets this program connect with `Client(address)`, unless it has a security loader of its own."""
-    _by_address[address] = security
+def admit_own_clients() -> None:
+    """Lets this program connect by an address or a scheduler file. A security loader of its own is kept."""
+    extend_client()
     if not dask.config.get(LOADER_SETTING, None):
         dask.config.set({LOADER_SETTING: f"{__name__}.{load_security.__name__}"})
 
 
-def unregister(address: str) -> None:
-    """Forgets the credentials of a cluster that has closed."""
-    _by_address.pop(address, None)
-
-
 def load_security(request: Mapping[str, str]) -> Security | None:
-    """Dask's security loader: returns the credentials for an address, if it is that of one of this program's clusters."""
-    return _by_address.get(request["address"])
+    """Dask's security loader: returns the credentials for an address, if it is that of one of this user's clusters."""
+    return credentials_for(request["address"])
+
+
+def _tls_files(tls: Mapping[str, Any]) -> list[str | None]:
+    """Returns a role's CA, certificate and key, each as an absolute path or PEM text."""
+    return [item if not item or "\n" in item else os.path.abspath(item) for item in (tls["ca_file"], tls["cert"], tls["key"])]
+
+
+def client_arguments(security: Security) -> dict[str, Any]:
+    """Returns the arguments of `Security` for a client of a scheduler that uses `security`."""
+    tls = security.get_tls_config_for_role("client")
+    files = dict(zip(("tls_ca_file", "tls_client_cert", "tls_client_key"), _tls_files(tls), strict=True))
+    return {"require_encryption": security.require_encryption, "tls_ciphers": tls["ciphers"], **files}
 
 
 def tls_config(security: Security) -> dict[str, Any]:
@@ -70,9 +100,7 @@ def tls_config(security: Security) -> dict[str, Any]:
     tls = security.get_tls_config_for_role("worker")
     if not tls["cert"]:
         return {}
-    ca, cert, key = (
-        item if not item or "\n" in item else os.path.abspath(item) for item in (tls["ca_file"], tls["cert"], tls["key"])
-    )
+    ca, cert, key = _tls_files(tls)
     # A generated key serves all roles, so tasks can use it for clients of their own.
     roles = ("worker", "client") if security.get_tls_config_for_role("client") == tls else ("worker",)
     files = {"ca-file": ca, "ciphers": tls["ciphers"]} | {role: {"cert": cert, "key": key} for role in roles}

@@ -16,13 +16,15 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, NoReturn
 
+from dask_evenkeel.inheritance import provide_file
+
 #: Bytes of standard error per frame. An encoded frame must fit into PIPE_BUF (4096), so that it is written atomically.
 FRAME_BYTES = 2048
 #: The largest capacity that an unprivileged process can give a pipe.
 MAX_PIPE_BYTES = 1 << 20
 
 
-def prepare(args: list[str], payload: Mapping[str, Any]) -> list[str]:
+def prepare(args: list[str], payload: Mapping[str, Any], in_client_dir: bool = False) -> list[str]:
     """Applies the payload of a hire request, and returns the arguments to run.
 
     The payload's keys are optional, and file contents are base64: `files` (by relative path), `script` (the client's copy of
@@ -30,7 +32,11 @@ def prepare(args: list[str], payload: Mapping[str, Any]) -> list[str]:
     """
     if marker := payload.get("stderr_marker"):
         _frame_stderr(marker.encode())
-    if files := payload.get("files"):
+    files = payload.get("files") or {}
+    if in_client_dir:
+        for name, content in files.items():
+            provide_file(Path(name), base64.b64decode(content))
+    elif files:
         os.chdir(tempfile.mkdtemp(prefix="job-"))
         sys.path.insert(0, os.getcwd())
         for name, content in files.items():

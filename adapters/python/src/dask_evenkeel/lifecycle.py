@@ -8,14 +8,18 @@ import re
 import signal
 import time
 from collections.abc import Mapping
+from contextlib import suppress
 from typing import Any
 
 from distributed.core import Status
+from distributed.scheduler import WorkerState
 from distributed.utils import Log, Logs
 
-from dask_evenkeel.base import ClusterBase, logger
+from dask_evenkeel.base import REQUEST_ERRORS, ClusterBase, logger
 from dask_evenkeel.fleet import Notice
+from dask_evenkeel.moves import Mover, some_keys
 from dask_evenkeel.scheduler import ID, Termination
+from dask_evenkeel.worker_program import CLOSE_TIMEOUT
 
 #: Prefix of the placeholder names for workers that have not connected yet.
 AWAITED = "awaited-"
@@ -38,8 +42,12 @@ EXTERNAL_CAUSES = {"evicted", "preempted", "node_lost", "deleted_by_other", "mis
 EXIT_TIMEOUT = 5.0
 #: Seconds that a restarting worker gets to reconnect.
 RESTART_TIMEOUT = 60.0
+#: Matches the last words of a worker that was killed for its memory use.
+MEMORY_KILL = re.compile(r"killed: memory use of \d+ MiB exceeded the limit of \d+ MiB")
 #: Maximum number of terminated workers whose cause and output are kept.
 MAX_TERMINATED = 1000
+#: Maximum number of lines that `worker_log` returns.
+MAX_LOG_LINES = 10_000
 
 
 class WorkerLifecycle(ClusterBase):
@@ -88,15 +96,31 @@ class WorkerLifecycle(ClusterBase):
 
         An exit status explains more than a broken connection. A worker that does not exit is hung or partitioned.
         """
-        if name in self._disconnected:
+        if name in self._disconnected or name in self._terminated or name in self.scheduler.restarting:
             return
         self._disconnected.add(name)
-        deadline = time.monotonic() + RESTART_TIMEOUT
-        while name in self.scheduler.restarting and time.monotonic() < deadline:
-            await asyncio.sleep(0.1)
-        self.scheduler.restarting.discard(name)
-        if name in self._disconnected and name not in self._terminated:
-            await self._fleet.failed(name, "the worker lost its connection to the scheduler", within=EXIT_TIMEOUT)
+        await self._fleet.failed(name, "the worker lost its connection to the scheduler", within=EXIT_TIMEOUT)
+
+    async def _watch_restart(self, worker: WorkerState) -> None:
+        """Has the fleet replace a restarting worker that does not close, or then does not reconnect, in time.
+
+        A registration cancels the fleet's deadline.
+        """
+        name = str(worker.name)
+        await self._fleet.failed(name, f"the worker did not close for a restart within {CLOSE_TIMEOUT} s", within=CLOSE_TIMEOUT)
+        # A pod or a hired worker may outlive its loss by a long grace period.
+        waits_for_exit = all(workers.are_local for workers in self._groups.values())
+        while self.scheduler.has_worker(worker) and (waits_for_exit or name not in self._terminated):
+            await asyncio.sleep(0.02)
+        if self.scheduler.has_worker(worker):
+            stream = self.scheduler.stream_comms[worker.address]
+            await self.scheduler.remove_worker(worker.address, stimulus_id=f"stuck-{name}", expected=True)
+            stream.abort()  # Dask leaves that to the worker
+        elif name not in self._terminated:
+            await self._fleet.report(registered=[name])
+            await self._fleet.failed(name, "the worker did not reconnect after a restart", within=RESTART_TIMEOUT)
+            if name in self._connected():
+                self._report_registered([name])
 
     async def _termination_of(self, name: str, timeout: float) -> Termination:
         """Waits up to `timeout` seconds to learn how a worker terminated. The description is empty if that is still unknown."""
@@ -129,18 +153,27 @@ class WorkerLifecycle(ClusterBase):
 
     async def _drain(self, name: str) -> None:
         """Drains a worker: reschedules its waiting tasks, lets running ones finish, moves its results, and removes it."""
-        scheduler, worker = self.scheduler, self._connected().get(name)
-        while worker and worker.status != Status.closed:
-            scheduler.reclaim_tasks(worker)
-            has_results = scheduler.has_unreplicated_results(worker)
-            if has_results and scheduler.running:
-                await scheduler.retire_workers(names=[name], remove=False, close_workers=False)
-            elif not worker.processing and not (has_results and any(self._targets.values())):
-                break  # no result would be lost, or no worker will start that could take the results
-            await asyncio.sleep(0.05)
+        if worker := self._connected().get(name):
+            await self._empty(worker)
         await self._fleet.report(drained=[name])
         if worker := self._connected().get(name):  # a worker in a pod exits only at the scheduler's request
-            await scheduler.remove_worker(worker.address, stimulus_id=f"drained-{name}", expected=True)
+            await self.scheduler.remove_worker(worker.address, stimulus_id=f"drained-{name}", expected=True)
+
+    async def _empty(self, worker: WorkerState) -> None:
+        """Returns when removing a worker would lose nothing, or only what the user has chosen to give up."""
+        scheduler, mover = self.scheduler, Mover(self.scheduler, worker)
+        while scheduler.has_worker(worker):
+            scheduler.reclaim_tasks(worker)
+            # Adaptive scaling discards nothing. It starts a worker for the results, if none is left.
+            keeps_all = str(worker.name) in self._removed_by_adaptive and self._is_adapting
+            has_recipient = bool(scheduler.running) or any(self._targets.values()) or keeps_all
+            if has_recipient and mover.remaining():
+                await mover.step()
+            elif not worker.processing and not (worker.actors and keeps_all):
+                if worker.actors:
+                    logger.warning("worker %s is removed with its actors: %s", worker.name, some_keys(worker.actors))
+                return
+            await asyncio.sleep(0.05)
 
     async def _retire(self, name: str) -> None:
         await self.scheduler.retire_workers(names=[name], remove=True, close_workers=True)
@@ -149,10 +182,12 @@ class WorkerLifecycle(ClusterBase):
         name, cause = notice.executor, notice.cause
         description = _describe_loss(notice)
         self._draining.discard(name)
+        self._removed_by_adaptive.discard(name)
         self._disconnected.discard(name)
+        was_restarting = name in self.scheduler.restarting
         self.scheduler.restarting.discard(name)
         self._terminated[name] = (
-            Termination(description, cause in EXTERNAL_CAUSES),
+            Termination(description, cause in EXTERNAL_CAUSES or was_restarting),
             str((notice.data.get("evidence") or {}).get("message") or ""),
         )
         while len(self._terminated) > MAX_TERMINATED:
@@ -172,6 +207,9 @@ class WorkerLifecycle(ClusterBase):
     async def _worker_log(self, name: str) -> str:
         if name.startswith(AWAITED):
             return "the worker has not connected yet"
+        with suppress(*REQUEST_ERRORS):  # the worker has not started, or its log has been removed
+            if log := await self._fleet._log(name, MAX_LOG_LINES):
+                return log
         _, output = self._terminated.get(name, ("", ""))
         if output:
             return output
@@ -191,8 +229,11 @@ def _describe_loss(notice: Notice) -> str:
     """Describes a `lost` notice for users, followed by the worker's last output."""
     evidence = notice.data.get("evidence") or {}
     end = notice.data.get("end") or {}
-    parts = [f"worker {notice.executor} was lost: {notice.cause}"]
     code = int(evidence.get("exit_code") or 0)
+    lines = str(evidence.get("message") or "").splitlines()
+    # The fleet knows only about its own limit, and not about Dask's.
+    memory_kills = list(filter(MEMORY_KILL.fullmatch, lines))[-1:] if code == 128 + signal.SIGKILL else []
+    parts = [f"worker {notice.executor} was lost: {'oom_killed' if memory_kills else notice.cause}"]
     by_signal = code - 128 in set(signal.Signals)
     if by_signal:
         parts.append(f"by {signal.Signals(code - 128).name}")
@@ -205,7 +246,6 @@ def _describe_loss(notice: Notice) -> str:
         parts.append(reason)
     if not by_signal and (explanation := end.get("says")):
         parts.append(str(explanation))
-    lines = str(evidence.get("message") or "").splitlines()
     # Dask's INFO lines about startup would bury the error.
-    relevant_lines = [line for line in lines if " - INFO - " not in line and line.strip()]
-    return "\n".join([", ".join(parts), *relevant_lines])
+    relevant_lines = [line for line in lines if " - INFO - " not in line and line.strip() and not MEMORY_KILL.fullmatch(line)]
+    return "\n".join([", ".join(parts), *memory_kills, *relevant_lines])

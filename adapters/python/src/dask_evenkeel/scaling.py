@@ -38,6 +38,8 @@ class Scaling(Demand):
     _chosen_for_removal: set[str]
     #: The `dask worker` arguments that select the interface or host of local workers.
     _network: list[str]
+    #: The fleet file keys of each group, from the time of its creation.
+    _group_keys: dict[str, dict[str, Any]]
     #: The implicit maximum of `adapt`, from this machine's capacity. None if the maximum is explicit or the warning was logged.
     _capacity: int | None = None
 
@@ -156,9 +158,6 @@ class Scaling(Demand):
     #: The released name of `warn_if_over_capacity`.
     wants = warn_if_over_capacity
 
-    def _group_file(self, name: str) -> dict[str, Any]:
-        return self._groups[name].group(self.scheduler.address, self._targets[name], self._network)
-
     async def _send_target(self, group: str) -> None:
         async with self._lock:
             for _ in range(3):
@@ -166,6 +165,8 @@ class Scaling(Demand):
                 if target is None:
                     return
                 to_remove = self._select_for_removal(group, target, await self._fleet.executors())
+                if group == GROUP and self._is_adapting:
+                    self._removed_by_adaptive.update(to_remove)
                 try:
                     await self._fleet.scale(group, target, release=to_remove)
                 except FleetError as error:
@@ -220,7 +221,7 @@ class Scaling(Demand):
         async with self._lock:
             keys = workers.group(self.scheduler.address, target, self._network)
             await self._fleet.set_group(name, keys)
-            self._groups[name], self._targets[name] = workers, target
+            self._groups[name], self._targets[name], self._group_keys[name] = workers, target, keys
 
     def delete_worker_group(self, name: str) -> Any:
         """Drains the workers of a group and removes the group."""
@@ -231,7 +232,7 @@ class Scaling(Demand):
     async def _delete_group(self, name: str) -> None:
         async with self._lock:
             await self._fleet.remove_group(name)
-            del self._groups[name], self._targets[name]
+            del self._groups[name], self._targets[name], self._group_keys[name]
             self._failing.pop(name, None)
 
     def wanted_elsewhere(self) -> int:

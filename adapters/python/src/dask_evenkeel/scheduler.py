@@ -4,18 +4,23 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import logging
 import os
 import re
 from collections.abc import Awaitable, Callable, Iterable
+from contextlib import suppress
 from typing import Any, Literal, NamedTuple
 
+from distributed.comm.core import Comm, CommClosedError
 from distributed.core import Status
-from distributed.diagnostics.plugin import NannyPlugin, WorkerPlugin
+from distributed.diagnostics.plugin import NannyPlugin, SchedulerPlugin, WorkerPlugin
 from distributed.metrics import time
 from distributed.protocol.pickle import dumps, loads
 from distributed.scheduler import KilledWorker, Scheduler, WorkerState
 
-from dask_evenkeel.workers import RESTART_REASON
+from dask_evenkeel.worker_program import PRIVATE_FILES_OP, RESTART_REASON, START_OP
+
+logger = logging.getLogger("dask_evenkeel.cluster")
 
 #: Matches an Evenkeel executor id. Workers that were started manually have other names.
 ID = re.compile(r"\d+-\d+")
@@ -24,8 +29,8 @@ RECLAIM_PREFIX = "reclaim-"
 
 
 #: Seconds to wait for the cause of a worker's termination. The longer timeout applies if a task would otherwise fail for good: it
-#: leaves time for the fleet to declare a disconnected worker failed.
-LAST_ATTEMPT_TIMEOUT, TERMINATION_TIMEOUT = 7.0, 2.0
+#: leaves time for the fleet to declare a disconnected worker failed, and to kill it.
+LAST_ATTEMPT_TIMEOUT, TERMINATION_TIMEOUT = 12.0, 2.0
 
 
 #: Seconds for which a direct `scatter` counts as waiting after its last poll for workers, which covers the start of its upload.
@@ -60,6 +65,15 @@ def as_worker_plugin(plugin: NannyPlugin) -> WorkerPlugin:
     return NannyPluginAdapter()
 
 
+class KeepActors(SchedulerPlugin):
+    """Keeps workers with actors out of Dask's selection of workers to close, and so in its adaptive target."""
+
+    name = "evenkeel-keep-actors"
+
+    def valid_workers_downscaling(self, scheduler: Scheduler, workers: list[WorkerState]) -> list[WorkerState]:
+        return [worker for worker in workers if not worker.actors]
+
+
 class EvenkeelScheduler(Scheduler):
     """A scheduler that adds the termination cause to `KilledWorker` errors and reclaims tasks from draining workers.
 
@@ -73,6 +87,11 @@ class EvenkeelScheduler(Scheduler):
         self._termination_notes: dict[str, str] = {}
         #: Names of the workers that are restarting in place.
         self.restarting: set[str] = set()
+        #: Called with each worker that has been asked to restart.
+        self.on_restart: Callable[[WorkerState], None] = lambda worker: None
+        self._nanny_plugin_names: set[str] = set()
+        self._starting_workers = 0
+        self._has_warned_of_private_files = False
         #: The reason why the scheduler closed.
         self.reason = ""
         self._waiting_scatters = 0
@@ -80,6 +99,9 @@ class EvenkeelScheduler(Scheduler):
         super().__init__(**options)
         self._dask_steal_handler = self.stream_handlers.get("steal-response")
         self.stream_handlers["steal-response"] = self._on_steal_response
+        self.stream_handlers[PRIVATE_FILES_OP] = self._on_private_files
+        self.handlers[START_OP] = self._start_worker
+        self.add_plugin(KeepActors())
 
     async def close(self, *args: Any, **options: Any) -> None:
         """Records the reason and closes the scheduler."""
@@ -132,12 +154,36 @@ class EvenkeelScheduler(Scheduler):
         return super().get_ncores_running(workers)
 
     def adaptive_target(self, *args: Any, **options: Any) -> int:
-        """Returns Dask's target, which counts only tasks and stored data, but at least 1 while a `scatter` waits."""
-        return max(super().adaptive_target(*args, **options), int(self.has_waiting_scatter))
+        """Returns Dask's target, but at least 1 while a `scatter` waits or a worker holds data, even of size 0."""
+        needs_worker = self.has_waiting_scatter or any(worker.has_what for worker in self.workers.values())
+        return max(super().adaptive_target(*args, **options), int(needs_worker))
+
+    async def _start_worker(self, comm: Comm) -> None:
+        """Sends the nanny plugins to a starting worker, which closes the connection once it has registered."""
+        self._starting_workers += 1
+        try:
+            with suppress(CommClosedError):
+                await comm.write({name: item for name, item in self.worker_plugins.items() if name in self._nanny_plugin_names})
+                await comm.read()
+        finally:
+            self._starting_workers -= 1
+
+    def _on_private_files(self, *, names: list[str], worker: str) -> None:
+        """Warns once that a hired worker has written files where the program will not find them."""
+        if not self._has_warned_of_private_files:
+            self._has_warned_of_private_files = True
+            logger.warning(
+                "a task wrote %s into the private directory of a pool's worker, which is discarded with the worker; "
+                "return the data, or write it to shared storage by an absolute path or a URL",
+                ", ".join(names[:5]),
+            )
 
     async def register_nanny_plugin(self, comm: None, plugin: bytes, name: str, idempotent: bool = False) -> Any:
         """Registers a nanny plugin as a worker plugin, and restarts the workers if the plugin requires it."""
         nanny_plugin = loads(plugin)
+        while self._starting_workers:
+            await asyncio.sleep(0.02)
+        self._nanny_plugin_names.add(name)
         responses = await self.register_worker_plugin(comm, dumps(as_worker_plugin(nanny_plugin)), name, idempotent=idempotent)
         if nanny_plugin.restart and responses and all(response["status"] == "OK" for response in responses.values()):
             await self.restart_workers(on_error="return", stimulus_id=f"plugin-{name}-{time()}")
@@ -145,6 +191,7 @@ class EvenkeelScheduler(Scheduler):
 
     async def unregister_nanny_plugin(self, comm: None, name: str) -> Any:
         """Unregisters the worker plugin that wraps a nanny plugin."""
+        self._nanny_plugin_names.discard(name)
         return await self.unregister_worker_plugin(comm, name)
 
     async def restart_workers(
@@ -162,19 +209,26 @@ class EvenkeelScheduler(Scheduler):
             return sum(worker.status != Status.closing_gracefully for worker in self.workers.values())
 
         before, deadline = min(count_active(), self._desired_workers()), time() + timeout
-        for address in self.workers if workers is None else self.workers.keys() & set(workers):
-            worker = self.workers[address]
-            if ID.fullmatch(str(worker.name)) and worker.status != Status.closing_gracefully:
-                self.restarting.add(str(worker.name))
-                self.worker_send(address, {"op": "close", "reason": RESTART_REASON})
-        results = await super().restart_workers(workers, timeout=timeout, wait_for_workers=False, on_error=on_error, **options)
-        while wait_for_workers and count_active() < before:
+        chosen = [worker for address, worker in self.workers.items() if workers is None or address in workers]
+        own = [item for item in chosen if ID.fullmatch(str(item.name)) and item.status != Status.closing_gracefully]
+        for worker in own:
+            self.restarting.add(str(worker.name))
+            self.handle_worker_status_change(Status.closing_gracefully, worker, options["stimulus_id"])
+            self.worker_send(worker.address, {"op": "close", "reason": RESTART_REASON})
+            self.on_restart(worker)
+        others = [worker.address for worker in set(chosen) - set(own)]
+        await super().restart_workers(others, timeout=timeout, wait_for_workers=False, on_error=on_error, **options)
+        while missing := max(sum(map(self.has_worker, own)), before - count_active() if wait_for_workers else 0):
             if time() > deadline and on_error == "raise":
-                raise asyncio.TimeoutError(f"{before - count_active()} workers did not reconnect within {timeout:g} s")
+                raise asyncio.TimeoutError(f"{missing} workers did not restart within {timeout:g} s")
             if time() > deadline:
-                return dict.fromkeys(results, "timed out")
+                break
             await asyncio.sleep(0.05)
-        return dict.fromkeys(results, "OK")
+        return {worker.address: "timed out" if missing else "OK" for worker in chosen}
+
+    def has_worker(self, worker: WorkerState) -> bool:
+        """Whether a worker is still connected. Its successor may have the same name and address."""
+        return self.workers.get(worker.address) is worker
 
     def identity(self, *args: Any, **options: Any) -> Any:
         """Returns the scheduler's info with a placeholder nanny for fleet workers: clients only restart workers that have one."""
@@ -201,10 +255,3 @@ class EvenkeelScheduler(Scheduler):
                 self._dask_steal_handler(key=key, state=state, stimulus_id=stimulus_id, worker=worker)
         elif state in ("waiting", "ready", "constrained"):
             self._reschedule(key, worker, stimulus_id=stimulus_id)
-
-    def has_unreplicated_results(self, worker: WorkerState) -> bool:
-        """Whether a worker has movable results that only draining workers hold. Results on a worker with actors cannot move."""
-        draining = Status.closing_gracefully
-        return not worker.actors and any(
-            all(holder.status == draining for holder in task.who_has or ()) for task in worker.has_what
-        )

@@ -16,6 +16,7 @@ import sys
 import time
 from typing import Any
 
+from dask_evenkeel import inheritance
 from dask_evenkeel.job import prepare, run
 from dask_evenkeel.pool import versions
 from dask_evenkeel.transport import FleetError, Transport
@@ -43,7 +44,7 @@ PAYLOAD_VARIABLE, PAYLOAD_VERSION = "EVENKEEL_JOB", "1"
 
 
 def wait_until_hired(url: str, executor: str, token: str | None) -> dict[str, Any]:
-    """Blocks until a client hires this executor, and returns the client's arguments and environment variables."""
+    """Blocks until a client hires this executor, and returns the client's arguments, variables and any directory."""
     transport, path = Transport(url, token, READ_TIMEOUT), f"/v1/executors/{executor}"
     body = json.dumps({"versions": {**versions(), "payload": PAYLOAD_VERSION}, "confirms": True}).encode()
     last_contact, last_error, has_warned = time.monotonic(), "", False
@@ -96,9 +97,16 @@ def main() -> None:
     assignment = wait_until_hired(os.environ["EVENKEEL_URL"], os.environ["EVENKEEL_EXECUTOR_ID"], token)
     os.environ.pop("EVENKEEL_CA_PEM", None)  # the client's program must not trust the pool's CA instead of the system's
     payload = json.loads(assignment["env"].pop(PAYLOAD_VARIABLE, "{}"))
+    args, directory = assignment["args"], assignment.get("dir")
+    needs_new_process = directory is not None and inheritance.changes_startup(assignment["env"])
     os.environ.update(assignment["env"])
-    dask.config.update(dask.config.config, dask.config.collect_env())
-    run(prepare(assignment["args"], payload))
+    if directory is not None:
+        inheritance.enter(directory, args)
+    dask.config.update(dask.config.config, dask.config.collect_env() if directory is None else dask.config.collect())
+    args = prepare(args, payload, in_client_dir=directory is not None)
+    if needs_new_process:
+        os.execv(sys.executable, [sys.executable, *args])  # noqa: S606
+    run(args)
 
 
 if __name__ == "__main__":

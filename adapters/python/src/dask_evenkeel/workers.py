@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import copy
+import inspect
 import math
 import os
+import site
 import sys
+import sysconfig
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any
 
 import dask.config
@@ -16,113 +20,26 @@ from dask.utils import parse_bytes
 from distributed.security import Security
 from distributed.system import MEMORY_LIMIT
 
-from dask_evenkeel.config import CONFIG_VARIABLE, RESTORE_PICKLED, serialize_config
+from dask_evenkeel import worker_program
+from dask_evenkeel.config import serialize_config
 from dask_evenkeel.isolation import LOOPBACK, pod_config, tls_config
 from dask_evenkeel.pool import Pool
 from dask_evenkeel.standby import STARTUP_ENV
+from dask_evenkeel.worker_program import CLOSE_TIMEOUT, CONFIG_VARIABLE, SECRET_VARIABLE, Kind
 
-#: Seconds between SIGTERM and SIGKILL for a local worker. No worker may remain 5 s after its program was killed.
-GRACE_PERIOD = 2
-#: The close reason that makes a worker restart in place.
-RESTART_REASON = "evenkeel-restart"
-#: The variable that the `evenkeel` command passes on to each pod in a Secret.
-SECRET_VARIABLE = "EVENKEEL_EXECUTOR_SECRET"  # noqa: S105
 #: All workers must share one hash seed, as they do under a nanny, because Dask partitions data by hash.
 HASH_SEED = STARTUP_ENV["PYTHONHASHSEED"]
+#: The text is read once, so that all workers run the same program even if the package is upgraded meanwhile.
+PROGRAM_SOURCE = inspect.getsource(worker_program)
 
-#: The worker program: `dask worker` with a faster exit. The original waits for running tasks whose results are no longer needed,
-#: first for 30 s and then until they finish. When the scheduler requests a restart, the process re-executes itself, so a pod
-#: keeps its node. The program is passed as source code because worker images don't contain this package.
-WORKER = f"""
-import atexit, gc, os, signal, sys, yaml
-signal.signal(signal.SIGTERM, lambda *_: os._exit(143))  # until Dask installs its handler; PID 1 ignores SIGTERM by default
-if {SECRET_VARIABLE!r} in os.environ:
-    os.environ[{CONFIG_VARIABLE!r}] = os.environ.pop({SECRET_VARIABLE!r})
-gc.disable()  # imports dominate startup; disabling GC and using the C YAML loader shortens them by a sixth
-safe, fast = yaml.SafeLoader, getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-yaml.SafeLoader = fast
-import dask.config
-yaml.SafeLoader = safe  # unpickling may import the user's modules
-{RESTORE_PICKLED}
-yaml.SafeLoader = fast
-from distributed import Worker
-from distributed.cli import dask_worker
-yaml.SafeLoader = safe
-gc.enable()
-Worker.env = dict(os.environ)
-restart, dask_close = False, Worker.close
-async def close(self, *args, **options):
-    global restart
-    restart = restart or options.get("reason") == {RESTART_REASON!r}
-    is_first = self.status.name != "closing"
-    try:
-        return await dask_close(self, *args, **{{**options, "executor_wait": False}})
-    finally:
-        if is_first:  # if a signal has cancelled this call, later calls would wait for it forever
-            self._event_finished.set()
-Worker.close = close
-status = 1
-try:
-    dask_worker.main(prog_name="dask worker")
-except SystemExit as error:
-    status = error.code or 0
-finally:
-    if sys.exc_info()[0]:
-        sys.excepthook(*sys.exc_info())
-    atexit._run_exitfuncs()
-    sys.stdout.flush()
-    sys.stderr.flush()
-    if restart:
-        os.execve(sys.executable, sys.orig_argv, Worker.env)
-    os._exit(status if isinstance(status, int) else 1)
-"""
 
-#: The part of the worker program that turns a task that cannot be unpickled, usually for lack of a module, into a task that
-#: raises that error. Dask would close the worker instead, and report `KilledWorker` after the task has closed four of them.
-FAIL_UNLOADABLE_TASKS = """
-import distributed.protocol.core, functools, types
-def raise_error(error):
-    raise error
-def load_task(*args, loads=distributed.protocol.core.pickle.loads, **options):
-    try:
-        return loads(*args, **options)
-    except (ImportError, AttributeError) as error:
-        from dask._task_spec import Task
-        if hasattr(error, "add_note"):
-            error.add_note("The worker cannot load this task: install the module there, or send it with client.upload_file().")
-        return Task("unloadable", functools.partial(raise_error, error))
-distributed.protocol.core.pickle = types.SimpleNamespace(**{**vars(distributed.protocol.core.pickle), "loads": load_task})
-"""
+def program(kind: Kind, enforces_memory: bool = False) -> str:
+    """Returns the code that `python -c` runs as a worker."""
+    return f"{PROGRAM_SOURCE}\nmain({kind!r}, {enforces_memory})"
 
-#: The worker program for pods and pools. An evicted pod has a grace period in which to hand over its results, so the worker
-#: ignores SIGTERM if it is draining or starts to within 5 s. The scheduler closes it after the drain.
-DRAINABLE_WORKER = WORKER.replace(
-    "status = 1\n",
-    FAIL_UNLOADABLE_TASKS
-    + """
-import asyncio, threading
-signals = dask_worker.wait_for_signals
-async def wait_unless_draining():
-    received = await signals()
-    try:
-        for _ in range(50):
-            states = {worker.status.name for worker in Worker._instances}
-            if "closing_gracefully" in states:
-                await asyncio.Event().wait()
-            if "running" not in states:
-                break
-            await asyncio.sleep(0.1)
-    finally:
-        # Dask now cancels its coroutines and waits for them. One that ignores this would use up the whole grace period.
-        watchdog = threading.Timer(10, os._exit, [128 + received])
-        watchdog.daemon = True
-        watchdog.start()
-    return received
-dask_worker.wait_for_signals = wait_unless_draining
-status = 1
-""",
-    1,
-)
+
+#: The program of a worker in a pod, where the kernel enforces the memory limit.
+DRAINABLE_WORKER = program("pod")
 
 
 @dataclass(frozen=True)
@@ -133,10 +50,10 @@ class Workers:
     image: str | None = None
     #: CPUs that a pod requests, such as 2 or "500m".
     cpu: float | str | None = None
-    #: The memory limit of a worker, such as "8GiB", or 0 for none. A worker that exceeds it is killed and replaced.
+    #: The memory of a worker and its subprocesses, such as "8GiB", or 0 for no limit. It is also Dask's memory limit.
     memory: float | str | None = None
-    #: Dask's memory limit for a local worker without `memory`. It controls spilling to disk and is not enforced. The default is a
-    #: share of the machine's memory in proportion to the worker's threads.
+    #: Dask's memory limit for a worker on this machine without `memory`. The default is a share of the machine's memory in
+    #: proportion to the worker's threads.
     planned_memory: int | None = None
     #: The number of tasks that a worker runs concurrently. For a pod, the default is its CPU request rounded up, or the node's
     #: cores if it has no request.
@@ -153,6 +70,8 @@ class Workers:
     keys: Mapping[str, Any] = field(default_factory=dict)
     #: The pool to hire workers from. The pool determines their image, CPUs and memory; `memory` only sets Dask's limit.
     pool: Pool | None = None
+    #: Whether `memory` only sets Dask's limit, which leaves out subprocesses, as `memory_limit` does in `LocalCluster`.
+    dask_limit_only: bool = False
 
     def __post_init__(self) -> None:
         if self.pool and (self.are_pods or self.cpu is not None):
@@ -178,6 +97,10 @@ class Workers:
         """Whether the workers are local processes that share this machine's cores and memory."""
         return not (self.are_pods or self.pool)
 
+    @property
+    def _are_here(self) -> bool:
+        return self.pool.is_here if self.pool else not self.are_pods
+
     def _requested_cpus(self) -> int | None:
         """Returns the pod's CPU request or limit, rounded up. Dask itself only sees the node's cores."""
         containers = ((self.template or {}).get("spec") or {}).get("containers") or [{}]
@@ -197,7 +120,7 @@ class Workers:
         return int(parse_bytes(self.memory or 0))
 
     def _dask_memory_limit(self) -> int:
-        if self.memory is not None or not self.are_local:
+        if self.memory is not None or not self._are_here:
             return self.limit
         return self.planned_memory or int(MEMORY_LIMIT * min(1, (self.threads or CPU_COUNT) / CPU_COUNT))
 
@@ -217,10 +140,16 @@ class Workers:
         return counts
 
     def _command(self, scheduler: str, network: Sequence[str]) -> list[str]:
-        python, worker = ([sys.executable], WORKER) if self.are_local else (["python"], DRAINABLE_WORKER)
+        # With `more_memory`, the fleet's limit grows beyond Dask's.
+        enforces_memory = "more_memory" not in self.keys
         if self.pool:
-            python = self.pool.hire([CONFIG_VARIABLE, *self._environment()])
-        command = [*python, "-c", worker.strip(), scheduler, "--no-nanny"]
+            python = self.pool.hire([CONFIG_VARIABLE, *(self._nanny_environment() | self._environment())])
+            code = program("hired", enforces_memory)
+        elif self.are_pods:
+            python, code = ["python"], DRAINABLE_WORKER
+        else:
+            python, code = [sys.executable], program("local", enforces_memory)
+        command = [*python, "-c", code.replace("$", "$$"), scheduler, "--no-nanny"]
         arguments = [str(argument) for argument in self.worker_args]
         if not any(item.startswith(("--host", "--interface", "--listen-address")) for item in arguments):
             command += network
@@ -232,7 +161,7 @@ class Workers:
         command += ["--name", "$(EVENKEEL_EXECUTOR_ID)", "--death-timeout", "600"]
         if self.threads is not None:
             command += ["--nthreads", str(self.threads)]
-        if self.memory is not None or self.are_local:
+        if self.memory is not None or self._are_here:
             command += ["--memory-limit", str(self._dask_memory_limit())]
         if self.resources:
             command += [
@@ -241,21 +170,24 @@ class Workers:
             ]
         return [*command, *(argument.replace("$", "$$") for argument in arguments)]
 
+    def _nanny_environment(self) -> dict[str, str]:
+        """Returns the variables that Dask's nanny would set. A pool's group decides on those that have their default value."""
+        settings = [dask.config.get(f"distributed.nanny.{kind}", None) or {} for kind in ("pre-spawn-environ", "environ")]
+        before, after = ({str(name): str(value) for name, value in item.items() if value is not None} for item in settings)
+        return (dict(before.items() - STARTUP_ENV.items()) if self.pool else before) | after
+
     def _environment(self) -> dict[str, str]:
-        # Dask's nanny normally sets these variables, but these workers run without one because Evenkeel replaces them.
-        kinds = ("environ",) if self.pool else ("pre-spawn-environ", "environ")
-        settings = [dask.config.get(f"distributed.nanny.{kind}", None) or {} for kind in kinds]
-        env = {str(name): str(value) for variables in settings for name, value in variables.items() if value is not None}
-        if self.are_local:
+        env = self._nanny_environment()
+        if self._are_here:
             env = {name: value for name, value in env.items() if name not in os.environ}
         if self.are_pods or os.environ.get("PYTHONHASHSEED", "random") == "random":
             env.setdefault("PYTHONHASHSEED", HASH_SEED)
-        return env | {name: str(value).replace("$", "$$") for name, value in self.env.items()}
+        return {name: str(value).replace("$", "$$") for name, value in sorted({**env, **self.env}.items())}
 
     def _requirements(self) -> dict[str, Any]:
         requests = {} if self.cpu is None or not self.are_pods else {"cpu": str(self.cpu)}
-        limit = self.limit
-        return {**requests, "memory": str(limit)} if limit and not self.pool else requests
+        is_enforced = self.limit and not self.pool and not self.dask_limit_only
+        return {**requests, "memory": str(self.limit)} if is_enforced else requests
 
     def group(self, scheduler: str, target: int, network: Sequence[str] = ()) -> dict[str, Any]:
         """Returns the group's fleet file keys. `scheduler` is the scheduler's address, and `network` selects where workers
@@ -285,14 +217,18 @@ class Workers:
                 resources["limits"] = {**resources.get("limits", {}), "memory": requests["memory"]}
         if not self.are_pods:
             worker["image"] = "none"
-            spec["terminationGracePeriodSeconds"] = GRACE_PERIOD
+            spec["terminationGracePeriodSeconds"] = CLOSE_TIMEOUT
             keys["inherit_env"] = "all"
         return {**keys, "template": template, **self.keys}
 
 
-def worker_environment(security: Security) -> dict[str, str]:
+def worker_environment(security: Security, pool: Pool | None = None) -> dict[str, str]:
     """Returns the environment for workers: this process's variables, plus its Dask config, certificates and module path."""
-    path = os.pathsep.join(os.path.abspath(directory) for directory in sys.path)
+    directories = [os.path.abspath(directory) for directory in sys.path]
+    if pool and not pool.check_versions:  # another version of Python needs its own library and packages
+        installed = (*site.getsitepackages(), site.getusersitepackages(), sysconfig.get_path("stdlib"))
+        directories = [item for item in directories if not any(Path(item).is_relative_to(root) for root in installed)]
+    path = os.pathsep.join(directories)
     settings = {"comm": tls_config(security), "worker": _preloads()}
     return {**os.environ, "PYTHONPATH": path, CONFIG_VARIABLE: serialize_config({"distributed": settings})}
 
