@@ -2,7 +2,7 @@
 //! worse. A second Fleet has busy workers, whose tasks must not be interrupted.
 //!
 //! Pods start in waves, between which both controllers come to rest, so that the comparison does not
-//! depend on their speed. `DIFFERENTIAL_SEEDS=100..200` selects other seeds than the fixed ones. The
+//! depend on their speed. `DIFFERENTIAL_SEEDS=7,100..200` selects other seeds than the fixed ones. The
 //! seeds of a batch share an operator, which has an outage, moves, and is uninstalled at random steps.
 //!
 //! The test accepts these differences:
@@ -68,15 +68,23 @@ async fn fleet_is_never_worse_than_a_deployment() {
     if should_skip_without_kubectl("fleet_is_never_worse_than_a_deployment") {
         return;
     }
-    let seeds = env::var("DIFFERENTIAL_SEEDS").map_or(FIXED_SEEDS, |seeds| {
-        let (first, end) = seeds.split_once("..").expect("a range such as 100..200");
-        first.parse().expect("a seed")..end.parse().expect("a seed")
+    let seeds = env::var("DIFFERENTIAL_SEEDS").map_or(Vec::from_iter(FIXED_SEEDS), |seeds| {
+        seeds.split(',').flat_map(parse_seeds).collect()
     });
-    let (seeds, mut failures) = (Vec::from_iter(seeds), Vec::new());
+    let mut failures = Vec::new();
     for batch in seeds.chunk_by(|a, b| a / BATCH == b / BATCH) {
         failures.extend(run(batch).await);
     }
     assert!(failures.is_empty(), "these seeds failed: {failures:?}");
+}
+
+/// Parses one seed, or a range.
+fn parse_seeds(text: &str) -> Range<u64> {
+    let parse = |seed: &str| seed.parse::<u64>().expect("a seed");
+    match text.split_once("..") {
+        Some((first, end)) => parse(first)..parse(end),
+        None => parse(text)..parse(text) + 1,
+    }
 }
 
 #[test]

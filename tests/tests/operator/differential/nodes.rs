@@ -34,6 +34,8 @@ pub struct Pod {
     restarts: u32,
     worker: Option<Worker>,
     sequence: u64,
+    /// The reply to its latest report, which is empty if it has had no token.
+    pub reply: String,
     /// The number of waves until its task ends.
     task: usize,
     /// Whether its process has received `stop`.
@@ -139,7 +141,9 @@ impl Nodes {
         let mut has_changed = false;
         for object in own {
             let name = text(&object["metadata"]["name"]);
-            let mut pod = before.remove(&name).unwrap_or_else(|| {
+            // A Fleet that has lost its Lease may use a name again.
+            let is_same = |it: &Pod| it.object["metadata"]["uid"] == object["metadata"]["uid"];
+            let mut pod = before.remove(&name).filter(is_same).unwrap_or_else(|| {
                 has_changed = true;
                 let image = text(
                     &object["spec"]["containers"]
@@ -463,10 +467,10 @@ async fn report(cluster: &Cluster, pod: &mut Pod) -> bool {
         _ => "busy",
     };
     pod.sequence += 1;
-    match &*cluster
+    pod.reply = cluster
         .report(worker, &format!("{state}&seq={}", pod.sequence))
-        .await
-    {
+        .await;
+    match &*pod.reply {
         "stop" => !std::mem::replace(&mut pod.is_stopping, true),
         reply => reply != "continue" && !pod.is_stopping,
     }
