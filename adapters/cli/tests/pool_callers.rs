@@ -87,6 +87,27 @@ fn owners_job_runs_in_the_callers_directory_with_its_variables() {
 }
 
 #[test]
+fn owners_job_does_not_run_without_its_directory() {
+    let machine = machine();
+    let _driver = Driver::start(&machine, FLAGS);
+    let (hire, marker) = (machine.command(&[]), machine.path().join("has-run"));
+    let script = r#"rmdir "$PWD" && exec "$0" hire warm --wait-for-pool -- "touch $1""#;
+    let mut shell = std::process::Command::new("sh");
+    shell
+        .args(["-c", script])
+        .arg(hire.get_program())
+        .arg(&marker);
+    shell.envs(
+        hire.get_envs()
+            .filter_map(|(name, value)| Some((name, value?))),
+    );
+    let output = shell.current_dir(machine.path().join("project")).output();
+    let (status, _, err) = decode_output(&output.expect("the shell runs"));
+    assert_contains(&err, "cannot run the job in the current directory");
+    assert!(status == 2 && !marker.exists(), "{status}");
+}
+
+#[test]
 fn other_user_gets_nothing_and_is_told_about_discarded_files() {
     let machine = machine();
     let args = format!("run fleet.yaml --listen 127.0.0.1:0 {FLAGS}");

@@ -288,9 +288,11 @@ impl<'a> Session<'a> {
                     self.request.caller = Some(caller);
                     return Break(End::Changed);
                 }
-                Err(reason) => print::warning(&format!(
-                    "the job does not get the current directory and its variables: {reason}"
-                )),
+                Err(reason) => {
+                    self.release.now();
+                    let reason = format!("cannot run the job in the current directory: {reason}");
+                    return Break(End::error(Exit::Usage, reason));
+                }
             }
         }
         let path = format!("executors/{executor}/start");

@@ -71,7 +71,7 @@ def connect(cluster: str | os.PathLike[str], **options: Any) -> Client:
     if not found:
         names = ", ".join(f"{item.name} at {item.address}" for item in running) or "none"
         raise ValueError(
-            f"cannot find the cluster {wanted!r}; your clusters on this machine are: {names}. "
+            f"cannot find the cluster {wanted!r}; the connection files of your clusters on this machine name: {names}. "
             "For another cluster, pass the path of a copy of its cluster.connection_file"
         )
     client = Client(found[0].address, **{"security": _use(found[0]), **options})
