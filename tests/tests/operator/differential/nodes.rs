@@ -138,7 +138,7 @@ impl Nodes {
             .iter()
             .filter(|pod| pod["metadata"]["namespace"] == *self.namespace);
         let mut before = std::mem::take(&mut self.pods);
-        let mut has_changed = false;
+        let (mut has_changed, mut reopened) = (false, Vec::new());
         for object in own {
             let name = text(&object["metadata"]["name"]);
             // A Fleet that has lost its Lease may use a name again.
@@ -172,8 +172,10 @@ impl Nodes {
             // The operator has chosen this worker, which has yet to learn that.
             let is_chosen = object["metadata"]["labels"]["evenkeel.dev/state"] == "draining";
             has_changed |= is_chosen && pod.server.is_some() && !pod.is_stopping;
+            reopened.extend((pod.is_ready() && has_reopened_gate(object)).then(|| name.clone()));
             self.pods.insert(name, pod);
         }
+        self.publish(cluster, &reopened).await;
         let is_probed = self.extras.is_some_and(|extras| extras.is_probed);
         for pod in self.pods.values_mut() {
             if self.extras.is_some() && pod.worker.is_none() && !pod.is_deleting {
@@ -430,6 +432,14 @@ impl Nodes {
             .delete(&path, &json!({"gracePeriodSeconds": grace}))
             .await;
     }
+}
+
+/// Returns whether a kubelet would make the pod Ready again, because its gate has been reopened.
+fn has_reopened_gate(pod: &Value) -> bool {
+    let has = |reason: &str| {
+        (items(&pod["status"]["conditions"]).iter()).any(|it| it["reason"] == reason)
+    };
+    has("TakesTasks") && has("ReadinessGatesNotReady")
 }
 
 /// Returns the objects of a collection that are not being deleted.

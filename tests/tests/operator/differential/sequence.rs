@@ -132,7 +132,9 @@ impl Sequence {
         let mut steps = vec![(Step::Heal, None)];
         for _ in 0..length {
             let waves = (rng.u8(..4) == 0).then(|| rng.usize(..3));
-            steps.push((random_step(&mut rng), waves));
+            let step = random_step(&mut rng);
+            // A Fleet may adopt its pods, so the next step would hit pods that only it has running.
+            steps.push((step, waves.filter(|_| !matches!(step, Step::Reapply(_)))));
         }
         steps.extend([(Step::Heal, None), (Step::Release(Quality::Good), None)]);
         Self {

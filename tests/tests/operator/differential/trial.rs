@@ -33,8 +33,6 @@ pub struct Trial {
     may_lag: bool,
     /// Whether the Fleet was restored during its rollout, and so lacks the previous template.
     lacks_previous_template: bool,
-    /// Whether the Fleet may have completed its first rollout by adoption, and the Deployment has not.
-    may_lead: bool,
     /// When the Fleet began to move its workers off a drained node, if it is still lagging.
     moving_since: Option<Instant>,
     /// The states so far, for the message of a failure.
@@ -69,7 +67,6 @@ impl Trial {
             releases: vec![(0, Quality::Good)],
             waves: None,
             may_lag: false,
-            may_lead: false,
             lacks_previous_template: false,
             moving_since: None,
             log: Vec::new(),
@@ -162,10 +159,7 @@ impl Trial {
                 self.may_lag = true;
                 self.moving_since.get_or_insert_with(Instant::now);
             }
-            Step::Reapply(_) => {
-                self.may_lag |= self.is_rolling(&self.sides[1]);
-                self.may_lead = true;
-            }
+            Step::Reapply(_) => self.may_lag |= self.is_rolling(&self.sides[1]),
             Step::Restore => self.lacks_previous_template |= self.is_rolling(&self.sides[1]),
             Step::Release(quality) => self.releases.push((index, quality)),
             Step::Rollback if self.releases.len() > 1 => drop(self.releases.pop()),
@@ -228,7 +222,6 @@ impl Trial {
         let is_moving = self.moving_since.is_some();
         self.may_lag &= !is_due && (is_moving || self.is_rolling(&self.sides[1]));
         self.lacks_previous_template &= !is_due;
-        self.may_lead &= count(&self.sides[0], Pod::is_ready) < self.replicas;
         self.moving_since = self.moving_since.filter(|_| self.may_lag);
         has_changed
     }
@@ -309,11 +302,7 @@ impl Trial {
             "is Ready too early"
         } else if !is_ready && updated >= self.replicas && !may_take_tasks {
             "is not Ready, although its pods are"
-        } else if is_stalled
-            && !is_ready
-            && !self.may_lead
-            && condition(&fleet, "Stalled").is_none()
-        {
+        } else if is_stalled && !is_ready && condition(&fleet, "Stalled").is_none() {
             "is not Stalled, although the Deployment's is"
         } else {
             return None;
