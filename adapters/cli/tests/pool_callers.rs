@@ -1,4 +1,4 @@
-//! What a hired process gets from its client: everything if the pool is the client's own, and
+//! A hired process gets its client's directory and variables if the pool is the client's own, and
 //! otherwise only what the client sends.
 
 use crate::{
@@ -108,7 +108,7 @@ fn owners_job_does_not_run_without_its_directory() {
 }
 
 #[test]
-fn other_user_gets_nothing_and_is_told_about_discarded_files() {
+fn other_user_gets_nothing_and_is_warned_about_discarded_files() {
     let machine = machine();
     let args = format!("run fleet.yaml --listen 127.0.0.1:0 {FLAGS}");
     let mut run = machine.command(&Vec::from_iter(args.split(' ')));
@@ -132,7 +132,7 @@ fn other_user_gets_nothing_and_is_told_about_discarded_files() {
 }
 
 #[test]
-fn user_cannot_claim_a_directory_and_is_told_about_the_files_of_a_killed_job() {
+fn user_cannot_claim_a_directory_and_is_warned_about_the_files_of_a_killed_job() {
     let machine = machine();
     let driver = Driver::start(&machine, FLAGS);
     let project = machine.path().join("project");

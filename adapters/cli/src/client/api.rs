@@ -157,7 +157,7 @@ impl Api {
     }
 
     /// Returns whether the open stream leads to a driver of this user on this machine. `host` is the
-    /// machine that the driver claims to be on, which tells it from the end of a tunnel.
+    /// machine that the driver claims to be on, which distinguishes it from the end of a tunnel.
     pub fn is_own_driver(&self, host: &str) -> bool {
         let is_here = host == process_space();
         match self.endpoint {

@@ -1,5 +1,5 @@
 //! Remembers which files a pool's processes have left in their private directories, so that their
-//! clients can be told after the directories are gone.
+//! clients can be warned after the directories are gone.
 
 use evenkeel_core::Name;
 use evenkeel_port::util::lock;

@@ -1,4 +1,4 @@
-//! Builds the line that tells a hired executor what to run.
+//! Builds the line with the job of a hired executor.
 
 use super::{Hire, as_line, invalid};
 use crate::problem::Problem;

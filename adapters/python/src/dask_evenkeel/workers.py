@@ -29,7 +29,7 @@ from dask_evenkeel.worker_program import CLOSE_TIMEOUT, CONFIG_VARIABLE, SECRET_
 
 #: All workers must share one hash seed, as they do under a nanny, because Dask partitions data by hash.
 HASH_SEED = STARTUP_ENV["PYTHONHASHSEED"]
-#: The text is read once, so that all workers run the same program even if the package is upgraded meanwhile.
+#: The text is read once, so that all workers run the same program even if the package is upgraded later.
 PROGRAM_SOURCE = inspect.getsource(worker_program)
 
 

@@ -1,6 +1,7 @@
 //! Applies the faults of a Fleet and its administrator's actions, and ends them.
 
 use crate::{
+    cluster_fault::ClusterFault,
     simulation::Simulation,
     test_case::{Event, FleetFault, Quality, RELEASES, SIDECAR, SpecChange, Workers},
 };
@@ -221,7 +222,7 @@ impl Simulation {
     /// its worker has a task. Crash loops and hung releases stay.
     pub(in crate::simulation) fn heal_fleet(&mut self) {
         // Healing has started the fake cluster's scheduler, which knows no marks.
-        self.world.set_scheduler(false);
+        (self.injector).start(&mut self.world, &ClusterFault::Unschedulable);
         self.apply_again();
         let (now, fleet) = (self.world.now(), self.fleet());
         (fleet.healed_at, fleet.partitioned_until) = (Some(now), Time(0));
