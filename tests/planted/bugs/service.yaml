@@ -114,8 +114,8 @@ adopted-drain-is-forgotten:
   found-by: [scenarios]
   edits:
     - file: core/src/rules/live/mod.rs
-      text: view.worker.recorded == RecordedState::Draining &&
-      becomes: view.worker.recorded == RecordedState::Draining && !PLANTED &&
+      text: if is_draining && self.config.fleet_policy()
+      becomes: if is_draining && !PLANTED && self.config.fleet_policy()
 
 unlabeled-worker-is-deleted:
   rule: SERVICE

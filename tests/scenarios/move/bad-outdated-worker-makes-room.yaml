@@ -2,13 +2,12 @@ scenario: a worker of an earlier bad release makes room for the replacement of a
 about: MOVE
 groups: {default: {target: 2, self_reporting: true}}
 service: {}
+adopt:
+  "1-1": {running: {labels: {evenkeel.dev/template: "000000000000000a"}, worker: {recorded: busy, displaced: true}}}
+  "1-2": {running: {labels: {evenkeel.dev/template: "000000000000000a"}, worker: {recorded: busy}}}
+  "1-3": {running: {labels: {evenkeel.dev/template: "000000000000000b"}, worker: {recorded: busy}, ready: false}}
 steps:
-- expect: {create: [1, 2]}
-- pods: {1: running, 2: running}
-- work: {1: {state: busy}, 2: {state: idle}}
-- template: {default: 1}
-- expect: {create: [3]}
-- template: {default: 2}
-- expect: {}
-- pods: {1: {running: {worker: {displaced: true}}}, 3: {running: {ready: false}}}
-- expect: {drain: [3], create: [4], restore: [4]}
+- expect: {drain: ["1-3"], create: [1]}
+- pods: {1: running}
+- work: {1: {state: idle}}
+- expect: {drain: ["1-1"], create: [2]}
