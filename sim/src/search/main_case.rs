@@ -113,6 +113,10 @@ impl Case for TestCase {
 
 /// Returns the default config with the test case's engine mode and seed.
 fn default_config(case: &TestCase) -> evenkeel::core::Config {
+    // The operator chooses a Fleet's config.
+    if case.protections.fleet.is_some() {
+        return case.config.clone();
+    }
     evenkeel::core::Config {
         engine: case.config.engine,
         seed: case.config.seed,
