@@ -548,7 +548,6 @@ impl ControllerModel {
             *record = ExecutorRecord::default();
         }
         record.observe_stop(view);
-        record.has_operator |= view.worker_pod.is_some();
         // Earlier observations of an executor that is not adopted yet are discarded. Its history
         // starts with the observation that adopts it.
         let newer = record

@@ -280,7 +280,7 @@ impl ExecutorRecord {
                 || view.worker.recorded == RecordedState::Draining
                 || pod.draining_since.is_some()
                 || self.has_lost_container;
-            self.labeled_template = view.labels.template;
+            (self.has_operator, self.labeled_template) = (true, view.labels.template);
             self.registered |= view.worker.recorded.has_reported() && view.phase == Phase::Running;
         }
     }

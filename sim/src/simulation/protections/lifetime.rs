@@ -4,7 +4,8 @@
 //!
 //! - **S27**: the garbage collector deletes no executor for 7 minutes after a driver was steady,
 //!   whatever happens to Jobs. A steady driver also outlasts any outage of the control plane. Nothing
-//!   is collected after a driver has left its executors.
+//!   is collected after a driver has left its executors. A timer that is shortened while the anchor
+//!   cannot be written lasts only as long as its driver.
 //! - **S28**: once Jobs have worked for a while, a steady driver's executors have a timer that ends
 //!   within 10 minutes.
 //! - **S29**: a new driver announces no executor whose owner, chosen by a driver, was already gone.
@@ -12,7 +13,7 @@
 //! - **S31**: the requests for the owner slow down, and leave no pile of timers.
 
 use crate::{invariants::SECOND_OWNER, simulation::Simulation, test_case::DriverPlace};
-use evenkeel::fake::Subject;
+use evenkeel::fake::{Admission, Subject};
 use evenkeel::{
     api::{labels, pod::Pod},
     core::{
@@ -50,6 +51,9 @@ pub(in crate::simulation) struct OwnerHistory {
     /// The end of an outage of the control plane that began while a driver was steady.
     outage_end: Option<Time>,
     jobs_disturbed_at: Time,
+    /// The process that alone keeps the executors, because it can write neither the anchor nor a Job
+    /// that lasts.
+    sole_keeper: Option<u32>,
     checked_at: Time,
 }
 
@@ -197,10 +201,17 @@ impl Simulation {
         if self.world.admission(Subject::Jobs).is_some() {
             history.jobs_disturbed_at = now;
         }
+        let shortens = matches!(
+            self.world.admission(Subject::Jobs),
+            Some(Admission::TimeToLive(_) | Admission::MaxDeadline(_))
+        );
+        if shortens && is_disturbed {
+            history.sole_keeper.get_or_insert(process);
+        }
         if now.since(since) < STEADY_AFTER {
             return;
         }
-        history.steady_at = Some(now);
+        (history.steady_at, history.sole_keeper) = (Some(now), None);
         if now.since(history.checked_at) >= Span::seconds(20) {
             history.checked_at = now;
             self.check_timer(process);
@@ -256,7 +267,9 @@ impl Simulation {
             (history.steady_at, history.outage_end, history.renewals);
         self.note_claims_lost();
         let holder = renewals.and_then(|it| self.process(it.0));
-        let Some(steady_at) = steady_at.filter(|_| !self.is_ending()) else {
+        let has_lost_keeper =
+            (self.owner_history.sole_keeper).is_some_and(|it| self.process(it).is_none());
+        let Some(steady_at) = steady_at.filter(|_| !self.is_ending() && !has_lost_keeper) else {
             return;
         };
         let is_silent = holder.is_some_and(|it| {
@@ -332,10 +345,9 @@ impl Simulation {
         };
         let pod = self.world.pod(&executor.pod_name(&self.setup.fleet));
         let is_doomed = |pod: &Pod| {
-            pod.metadata
-                .owner_references
-                .iter()
-                .all(|it| !self.world.has_owner(&it.uid))
+            // The garbage collector ignores a pod that has lost its references since.
+            let owners = &pod.metadata.owner_references;
+            !owners.is_empty() && owners.iter().all(|it| !self.world.has_owner(&it.uid))
         };
         if pod.is_some_and(|it| doomed.contains(&it.metadata.uid) && is_doomed(it)) {
             self.violate(
