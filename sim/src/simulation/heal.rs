@@ -104,7 +104,7 @@ impl Simulation {
         }
     }
 
-    /// Kills the executors that were falsely reported as registered and are not running.
+    /// Kills the executors that were falsely reported as registered or busy, and are not running.
     fn retract_false_registrations(&mut self) {
         let registrations = std::mem::take(&mut self.false_registrations);
         let kill = registrations

@@ -68,7 +68,13 @@ impl Simulation {
                 executor,
                 keep: *keep,
             }),
-            ExecutorReport::Busy => Input::from(EngineReport::Busy(executor)),
+            ExecutorReport::Busy => {
+                // This protects an executor that never starts, as a registration does.
+                if !self.running.contains(&executor) {
+                    self.false_registrations.insert(executor);
+                }
+                Input::from(EngineReport::Busy(executor))
+            }
             ExecutorReport::Registered => {
                 self.false_registrations.insert(executor);
                 Input::from(EngineReport::Registered(executor))
