@@ -43,7 +43,7 @@ export async function until(what, condition) {
 export async function run(file, { at = "127.0.0.1:0", token } = {}) {
   const dir = mkdtempSync(join(tmpdir(), "evenkeel-browser-"));
   writeFileSync(join(dir, "fleet.yaml"), file);
-  const args = ["run", "fleet.yaml", "--listen", at, "--state", join(dir, "state")];
+  const args = ["run", "fleet.yaml", "--listen", at, "--external-engine", "--state", join(dir, "state")];
   if (token !== undefined) {
     writeFileSync(join(dir, "token"), `${token}\n`);
     args.push("--token-file", "token");
