@@ -252,8 +252,12 @@ pub(super) async fn hire(
     let length = headers.get(header::CONTENT_LENGTH);
     let length = length.and_then(|length| length.to_str().ok()?.parse().ok());
     let name = ask.user.clone();
+    let group_variables = match hire.caller {
+        Some(_) => Internals(&api.handle).variable_names(&ask.group),
+        None => Vec::new(),
+    };
     let new = NewHire {
-        launch_spec: launch_spec(&hire, &Internals(&api.handle).variable_names(&ask.group))?,
+        launch_spec: launch_spec(&hire, &group_variables)?,
         ask,
         cost: budget::cost(length.unwrap_or(MAX_HIRE_BYTES), hire.log),
         terms: terms(hire)?,
