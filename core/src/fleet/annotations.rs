@@ -5,7 +5,7 @@ use super::command::{CommandId, Outbox, Write};
 use crate::{
     observed::{Outcome, Refusal},
     snapshot::Snapshot,
-    types::{ExecutorId, Span, Time, Uid},
+    types::{ExecutorId, Revision, Span, Time, Uid},
 };
 use std::collections::{BTreeMap, VecDeque};
 
@@ -14,10 +14,25 @@ const SYNC_INTERVAL: Span = Span::seconds(10);
 const MAX_CONCURRENT_PATCHES: usize = 8;
 const MAX_PATCHES_PER_SYNC: usize = 400;
 
+/// The annotations that a pod was created or last patched with.
+#[derive(Clone, Copy, Debug)]
+struct Known {
+    is_protected: bool,
+    /// The revision of that patch. A later change may be an earlier patch that has arrived late.
+    patched: Option<Revision>,
+}
+
+impl Known {
+    const CREATED: Self = Self {
+        is_protected: true,
+        patched: None,
+    };
+}
+
 #[derive(Clone, Debug)]
 pub(super) struct Annotations {
-    /// Whether each executor's pod is protected, or `None` if that is unknown.
-    known: BTreeMap<ExecutorId, Option<bool>>,
+    /// The annotations of each executor's pod, or `None` if they are unknown.
+    known: BTreeMap<ExecutorId, Option<Known>>,
     outdated: VecDeque<(ExecutorId, Uid, bool)>,
     in_flight: BTreeMap<CommandId, (ExecutorId, bool)>,
     sync_at: Time,
@@ -59,7 +74,13 @@ impl Annotations {
         };
         self.sync_at = now.after(SYNC_INTERVAL);
         match outcome {
-            Outcome::Done { .. } => drop(self.known.insert(executor, Some(is_protected))),
+            Outcome::Done { revision, .. } => {
+                let known = Known {
+                    is_protected,
+                    patched: *revision,
+                };
+                self.known.insert(executor, Some(known));
+            }
             // GROW-4: the API server may be overloaded, so wait for the next sync.
             Outcome::Refused(Refusal::Throttled { .. }) | Outcome::Unclear(_) => {
                 self.outdated.clear();
@@ -80,11 +101,13 @@ impl Annotations {
                 continue;
             };
             let is_busy = !executor.is_idle();
-            let initial = (id.incarnation == snapshot.incarnation()).then_some(true);
+            let initial = (id.incarnation == snapshot.incarnation()).then_some(Known::CREATED);
             // An outdated entry is unknown until a patch succeeds, because a patch can take effect
             // even if its response is lost.
             let known = before.get(&id).copied().unwrap_or(initial);
-            let known = known.filter(|is_protected| *is_protected == is_busy);
+            let is_unchanged = |patched| executor.record().revision() <= Some(patched);
+            let known = known
+                .filter(|it| it.is_protected == is_busy && it.patched.is_none_or(is_unchanged));
             if known.is_none() && self.outdated.len() < MAX_PATCHES_PER_SYNC {
                 self.outdated.push_back((id, uid.clone(), is_busy));
             }
