@@ -115,6 +115,7 @@ impl<'a> Planner<'a> {
                 (effective, &unlimited_capacity)
             });
             self.record_limit(effective, capacity, demand.missing);
+            self.record_blocked_retries(effective);
         }
     }
 
@@ -211,7 +212,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Records the limit that keeps a group from creating `missing` executors or retrying creates.
+    /// Records the limit that keeps a group from creating `missing` executors.
     fn record_limit(&mut self, demand: &Demand<'_>, capacity: &Capacity, missing: u64) {
         let Some((reason, until)) = capacity.blocking_reason(demand) else {
             return;
@@ -223,6 +224,10 @@ impl<'a> Planner<'a> {
         let probe = demand.probing.as_ref().and_then(|probing| probing.next);
         self.wake_at(probe, WakeReason::Probe);
         self.record_shortfall(demand.index, reason, missing, until);
+    }
+
+    /// Records why a group may not send the retries that are due. That may be another group's turn.
+    fn record_blocked_retries(&mut self, demand: &Demand<'_>) {
         let (reason, until) = match &demand.probing {
             Some(probing) => (Reason::BackingOff, probing.next),
             None => (demand.limit_reason, demand.batch_next),
