@@ -89,7 +89,9 @@ impl Reporters {
                 // not under a name, because it has had no valid record.
                 return !reporter.is_named();
             }
-            !known.is_expired || pod.records(*reporter)
+            // Another incarnation may have seen a process leave, and have removed its record.
+            let is_unheard = reporter.is_named() && known.state.is_none();
+            !known.is_expired && !is_unheard || pod.records(*reporter)
         });
         let recorded = pod.reporters.iter().flat_map(BTreeMap::keys);
         for reporter in recorded.filter(|reporter| pod.records(**reporter)) {
@@ -100,6 +102,18 @@ impl Reporters {
             });
             known.was_recorded = true;
         }
+    }
+
+    /// Discards the reports of the recorded processes. Another controller may since have granted
+    /// them a task, or have let them leave.
+    pub fn inherit(&mut self) {
+        self.known.retain(|reporter, known| {
+            if !reporter.is_named() || !known.was_recorded || known.is_drained {
+                return true;
+            }
+            (known.state, known.has_grant, known.is_expired) = (None, true, false);
+            self.pod.records(*reporter)
+        });
     }
 
     /// Applies a report. Returns `false` if it is ignored.

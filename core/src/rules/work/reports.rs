@@ -282,6 +282,7 @@ impl Reducer<'_> {
             self.change(id, |reducer, executor| {
                 executor.set_idle(reducer.now, None);
                 executor.extra_mut().worker.inherited = true;
+                executor.change_reporters(|reporters| reporters.inherit());
             });
         }
     }
