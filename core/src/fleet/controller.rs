@@ -303,9 +303,10 @@ impl FleetController {
     }
 
     fn send(&mut self, write: ActionWrite) {
-        // An action that has waited must not be sent as another incarnation's.
+        // A create that has waited must not be sent without the lease, or as another incarnation's.
         if let Action::Create { executor, .. } = write.action
-            && executor.incarnation != self.controller.snapshot().incarnation()
+            && (!self.is_leader()
+                || executor.incarnation != self.controller.snapshot().incarnation())
         {
             return self.answer(&write, Outcome::Refused(Refusal::TooLate));
         }
