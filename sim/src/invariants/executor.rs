@@ -158,6 +158,9 @@ pub struct ExecutorRecord {
     /// Whether a container of a Fleet's pod has ended for good. The pod is drained, and ends later.
     #[serde(skip)]
     pub(super) has_lost_container: bool,
+    /// Whether the label of a Fleet's pod says that its worker has reported.
+    #[serde(skip)]
+    pub(super) has_recorded_report: bool,
     /// The template that the label of a Fleet's pod names.
     #[serde(skip)]
     pub(super) labeled_template: Option<u64>,
@@ -281,6 +284,7 @@ impl ExecutorRecord {
                 || pod.draining_since.is_some()
                 || self.has_lost_container;
             (self.has_operator, self.labeled_template) = (true, view.labels.template);
+            self.has_recorded_report |= view.worker.recorded.has_reported();
             self.registered |= view.worker.recorded.has_reported() && view.phase == Phase::Running;
         }
     }

@@ -96,9 +96,11 @@ fn check_release(
         if other.queued.possibly {
             return Ok(());
         }
-        // SERVICE: only a worker that replaces others must have reported.
-        let needs_no_report = (other.labeled_template)
-            .is_some_and(|it| Some(it) != template || other.displaced.possibly);
+        // SERVICE: only a worker that replaces others must have reported, and only if they have. A
+        // report that the pod does not record may have been ignored, as after a restart.
+        let needs_no_report = (other.labeled_template).is_some_and(|it| {
+            Some(it) != template || other.displaced.possibly || !record.has_recorded_report
+        });
         ready += u64::from(other.pod_ready.possibly && (is_registered(other) || needs_no_report));
     }
     if ready < target.saturating_sub(max_unavailable) {

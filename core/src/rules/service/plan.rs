@@ -125,6 +125,8 @@ pub(crate) enum Usefulness {
     Unscheduled,
     Pending,
     Unavailable,
+    /// The pod is Ready, and its worker may work, but has yet to report or to answer a probe.
+    Unconfirmed,
     /// The pod is Ready, but has not been for `min_ready`.
     Settling,
     /// The pod is Ready, but its worker has never reported.
@@ -137,6 +139,9 @@ impl Usefulness {
     pub fn of(executor: &Executor, config: &Config, now: Time) -> Self {
         match executor.class() {
             _ if executor.needs_drain(config) => match executor.availability(config, now) {
+                Err(None) if executor.is_pod_ready() && config.expects_unasked_tasks() => {
+                    Self::Unconfirmed
+                }
                 Err(None) => Self::Unavailable,
                 Err(Some(_)) => Self::Settling,
                 Ok(()) if !executor.is_registered() => Self::Silent,
@@ -201,7 +206,7 @@ impl Planner<'_> {
             it.outdated
                 && !it.is_displaced()
                 && Some(it.template) != rollout.previous_template
-                && Usefulness::of(it, config, now) <= Usefulness::Unavailable
+                && Usefulness::of(it, config, now) <= Usefulness::Unconfirmed
         };
         if config.removes_obstructing_workers() {
             let victims = self.least_useful(summary, rollout.obstructing, obstructs);
@@ -296,8 +301,10 @@ impl Planner<'_> {
         let unscheduled = victims.iter().filter(|it| it.0 == Usefulness::Unscheduled);
         let waiting: BTreeSet<_> = unscheduled.map(|(_, id)| template(id)).collect();
         victims.sort_by_key(|(usefulness, id)| {
-            let makes_room = *usefulness == Usefulness::Unavailable
-                && waiting.iter().any(|other| *other != template(id));
+            let makes_room = matches!(
+                usefulness,
+                Usefulness::Unavailable | Usefulness::Unconfirmed
+            ) && waiting.iter().any(|other| *other != template(id));
             *usefulness != Usefulness::Refused && !makes_room
         });
         victims.truncate(to_index(count));
