@@ -37,8 +37,8 @@ sidecar-crash-ends-pod:
   mix: fleets
   edits:
     - file: core/src/rules/see/observe.rs
-      text: finished && executor.outlives_container(self.config, view);
-      becomes: finished && executor.outlives_container(self.config, view) && !PLANTED;
+      text: finished && executor.outlives_container(self.config, self.now, view);
+      becomes: finished && executor.outlives_container(self.config, self.now, view) && !PLANTED;
 
 one-confirms-for-all:
   rule: SERVICE

@@ -9,7 +9,7 @@ pub(crate) mod shutdown;
 
 use crate::{
     config::LeaseConfig,
-    input::{Checkpoint, Failure, LeaseResult},
+    input::{Checkpoint, Failure, LeaseResult, Phase},
     observed::{PodView, RecordedState},
     output::{Cause, Why},
     plan::{Class, Finding},
@@ -196,6 +196,10 @@ impl Reducer<'_> {
                 None => (executor.was_healthy, executor.end_counted) = (true, true),
             }
         }
+        let runs = view.phase == Phase::Running && view.deleting.is_none();
+        if runs && view.worker_pod.is_some() && self.config.expects_unasked_tasks() {
+            executor.extra_mut().worker.service.adopted_at = Some(self.now);
+        }
         self.add(id, executor);
         self.forget_unadopted(id);
         self.change(id, |reducer, executor| {
@@ -206,10 +210,6 @@ impl Reducer<'_> {
             self.apply_early(id, early);
         }
         self.resume_removal(id);
-        if view.worker_pod.is_some() && self.config.expects_unasked_tasks() {
-            let at = (class == Class::Running).then_some(self.now);
-            self.change(id, |_, it| it.extra_mut().worker.service.adopted_at = at);
-        }
         // SERVICE: the worker may have received `stop`, so no other must be chosen in its place.
         let is_draining = view.worker.recorded == RecordedState::Draining
             || (view.worker_pod.as_ref()).is_some_and(|it| it.draining_since.is_some());

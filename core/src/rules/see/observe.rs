@@ -236,7 +236,8 @@ impl<S: Scope> Reducer<'_, S> {
         let before = executor.seen().map(|seen| seen.class);
         let was_finished = executor.is_finished();
         let finished = matches!(class, Class::Failed | Class::Succeeded);
-        let has_lost_container = finished && executor.outlives_container(self.config, view);
+        let has_lost_container =
+            finished && executor.outlives_container(self.config, self.now, view);
         let (class, finished) = match has_lost_container {
             true => (Class::Running, false),
             false => (class, finished),

@@ -109,13 +109,19 @@ impl Executor {
     }
 
     /// Returns whether a container has ended for good while a worker in another may have a task.
-    pub fn outlives_container(&self, config: &Config, view: &PodView) -> bool {
+    pub fn outlives_container(&self, config: &Config, now: Time, view: &PodView) -> bool {
         let runs =
             view.worker_pod.is_some() && view.phase == Phase::Running && view.deleting.is_none();
         let Some(reporters) = self.reporters().filter(|_| runs && !self.is_finished()) else {
             return false;
         };
-        if view.worker.recorded == RecordedState::Silent && !self.is_registered() {
+        if self
+            .unasked_task_reported_by(config)
+            .is_some_and(|at| now < at)
+        {
+            return true;
+        }
+        if view.worker.recorded == RecordedState::Silent && !self.may_have_begun(config) {
             return false;
         }
         if reporters.is_in_use && !reporters.has_pod_reports {
@@ -188,17 +194,8 @@ impl Executor {
             true => Time::from(notified_at).after(workers.report_timeout),
             false => Time(0),
         };
-        // A worker may have taken a task while no controller answered, so it gets time to say so.
-        let adopted_at = self.worker().service.adopted_at;
-        let earliest = match adopted_at.filter(|_| self.may_have_unrecorded_worker()) {
-            Some(at) => earliest.max(at.after(workers.report_timeout)),
-            None => earliest,
-        };
-        let says_busy = self.reporters().is_some_and(|it| !it.are_idle());
-        if self.is_silent()
-            && !self.is_registered()
-            && !(says_busy && config.expects_unasked_tasks())
-        {
+        let earliest = earliest.max(self.unasked_task_reported_by(config).unwrap_or_default());
+        if self.is_silent() && !self.may_have_begun(config) {
             return Some(earliest);
         }
         let as_a_whole = || self.pod_without_task_at(notified_at, workers.report_timeout);
@@ -212,6 +209,19 @@ impl Executor {
             true => Some(at.max(as_a_whole()?)),
             false => Some(at),
         }
+    }
+
+    /// Returns until when an adopted worker may say that it took a task while no controller answered.
+    fn unasked_task_reported_by(&self, config: &Config) -> Option<Time> {
+        let adopted_at = self.worker().service.adopted_at;
+        let adopted_at = adopted_at.filter(|_| self.may_have_unrecorded_worker())?;
+        Some(adopted_at.after(config.self_reporting(&self.group)?.report_timeout))
+    }
+
+    /// Returns whether a worker whose pod records no task may have one, by its own reports.
+    fn may_have_begun(&self, config: &Config) -> bool {
+        let says_busy = self.reporters().is_some_and(|it| !it.are_idle());
+        self.is_registered() || says_busy && config.expects_unasked_tasks()
     }
 
     fn may_have_unrecorded_worker(&self) -> bool {
