@@ -43,10 +43,10 @@ core library cli docs: %: area/%
 
 # The runtime shares Go packages with the control plane, and concurrent builds would both compile them.
 runtime: control_plane
-build browser demo python: binaries
+build demo python: binaries
 build: export SUITES := $(filter suite/%,$(run))
 python_exit: python
-$(operator) $(kubernetes) suite/chaos: binaries control_plane
+$(operator) $(kubernetes) suite/chaos browser: binaries control_plane
 suite/node dask_pods: binaries control_plane runtime
 $(filter spark/%,$(parts)): binaries control_plane spark_assets
 spark_unit: spark_assets

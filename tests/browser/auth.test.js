@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { accessibilityViolations, launchBrowser, run, text, visit } from "./helpers.js";
+import { accessibilityViolations, launchBrowser, run, text, visit, withDashboard, withoutNetworkErrors } from "./helpers.js";
 
 const FLEET = `
 fleet: vault
@@ -17,9 +17,6 @@ before(async () => {
   browser = await launchBrowser();
 });
 after(() => browser?.close());
-
-// Ignores the errors that the browser itself logs for rejected or failed requests.
-const withoutNetworkErrors = (errors) => errors.filter((text) => !text.startsWith("Failed to load resource"));
 
 test("prompts for the token once per tab", async () => {
   const fleet = await run(FLEET, { token: "open-sesame" });
@@ -37,7 +34,7 @@ test("prompts for the token once per tab", async () => {
     await page.reload();
     await page.locator("#verdict[data-status=well]").waitFor();
     await page.getByRole("link", { name: "History", exact: true }).click();
-    await page.locator("#verdict-headline", { hasText: "OK." }).waitFor();
+    await page.locator("#verdict-headline", { hasText: "At target." }).waitFor();
     assert.equal(await page.getByRole("dialog").count(), 0);
     assert.deepEqual(withoutNetworkErrors(errors), []);
     await close();
@@ -50,6 +47,16 @@ test("prompts for the token once per tab", async () => {
     await fleet.end();
   }
 });
+
+test("keeps asking for the token after Escape", () => withDashboard(browser, FLEET, { token: "open-sesame", hasRejectedRequests: true }, async (_, page) => {
+  const token = page.getByRole("dialog").getByLabel("Token");
+  await token.waitFor();
+  for (let n = 0; n < 3; n += 1) await page.keyboard.press("Escape");
+  await token.fill("open-sesame");
+  await token.press("Enter");
+  await page.locator("#verdict[data-status=well]").waitFor();
+  assert.equal(await page.locator("dialog").count(), 0);
+}));
 
 test("reports an unresponsive controller and recovers when it responds again", async () => {
   let fleet = await run(FLEET);
@@ -69,7 +76,7 @@ test("reports an unresponsive controller and recovers when it responds again", a
     await fleet.end();
     fleet = await run(FLEET.replace("target: 2", "target: 4"), { at });
     await page.locator("#lost").waitFor({ state: "hidden" });
-    await page.locator("#verdict-text", { hasText: "4 executors in 1 group." }).waitFor();
+    await page.locator("#verdict-text", { hasText: "4 of 4 executors are ready" }).waitFor();
     await page.locator("#notices li", { hasText: "missed" }).waitFor();
     assert.match(await text(page, ".group .count"), /^4 of 4/);
     assert.deepEqual(withoutNetworkErrors(errors), []);

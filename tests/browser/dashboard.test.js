@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
-import { accessibilityViolations, launchBrowser, run, text, until, visit } from "./helpers.js";
+import { accessibilityViolations, groupRow, launchBrowser, run, text, until, visit } from "./helpers.js";
 
 const FLEET = `
 fleet: ledger
@@ -28,7 +28,6 @@ after(async () => {
 
 const atTarget = (page) => page.locator("#verdict[data-status=well]").waitFor();
 const executors = (page) => page.locator("#executors-title").textContent();
-const group = (page, name) => page.locator(".group", { has: page.getByRole("heading", { name, exact: true }) });
 
 // Resets the targets, which an earlier test may have changed, and waits until the fleet has converged.
 async function settled(page, ingest = 3, train = 5) {
@@ -42,9 +41,9 @@ test("shows whether the fleet is at its target", async () => {
   const { page, errors, close } = await visit(browser, fleet.url);
   await settled(page);
   assert.equal(await text(page, "#verdict-headline"), "At target.");
-  assert.equal(await text(page, "#verdict-text"), "8 executors in 2 groups.");
+  assert.equal(await text(page, "#verdict-text"), "8 of 8 executors are ready.");
   assert.match(await page.title(), /^✓ ledger/);
-  assert.match(await group(page, "train").locator(".count").textContent(), /^5 of 5/);
+  assert.match(await groupRow(page, "train").locator(".count").textContent(), /^5 of 5/);
   assert.deepEqual(errors, []);
   await close();
 });
@@ -60,7 +59,7 @@ test("scales a group, and keeps the typed target until it is submitted", async (
   assert.equal(await target.inputValue(), "7");
   await target.press("Enter");
   await page.locator("#toast", { hasText: "Scaled ingest from 3 to 7" }).waitFor();
-  await until("7 of ingest", async () => /^7 of 7/.test(await group(page, "ingest").locator(".count").textContent()));
+  await until("7 of ingest", async () => /^7 of 7/.test(await groupRow(page, "ingest").locator(".count").textContent()));
   assert.equal((await fleet.api("/v1/fleet")).groups.ingest.desired, 7);
   assert.deepEqual(errors, []);
   await close();
@@ -125,7 +124,7 @@ test("links from an executor to the history page", async () => {
   await page.locator("#notices").getByRole("button", { name: id, exact: true }).first().click();
   await page.getByRole("link", { name: "Show in history" }).click();
   await page.locator("#detail", { hasText: `executor ${id}` }).waitFor();
-  await page.locator("#verdict-headline", { hasText: "OK." }).waitFor();
+  await page.locator("#verdict-headline", { hasText: "At target." }).waitFor();
   const shown = await text(page, "#moment-title");
   await page.getByLabel("Selected time", { exact: true }).press("Home");
   await until("another moment is shown", async () => (await text(page, "#moment-title")) !== shown);
@@ -151,7 +150,7 @@ test("explains why the fleet is halted, and resumes it", async () => {
     await fail(ids[2]);
     await page.locator("#verdict-headline", { hasText: "Halted." }).waitFor();
     await page.locator("#reasons", { hasText: "the failure budget is exhausted (FAIL-1). What to do: fix the cause, then resume." }).waitFor();
-    await page.locator("#reasons", { hasText: "3 × unhealthy, no heartbeat" }).waitFor();
+    await page.locator("#last-failure", { hasText: /unhealthy.*no heartbeat/ }).waitFor();
     await page.getByRole("button", { name: "Resume" }).click();
     await atTarget(page);
     assert.deepEqual(errors, []);
@@ -166,7 +165,7 @@ test("shows the cluster's message for blocked executors", async () => {
   try {
     const { page, errors, close } = await visit(browser, stuck.url);
     const expected = "image `worker` can't be pulled";
-    await group(page, "train").locator(".why", { hasText: `5: ${expected}` }).waitFor();
+    await groupRow(page, "train").locator(".why", { hasText: `5: ${expected}` }).waitFor();
     await page.locator("#reasons", { hasText: expected }).waitFor();
     await page.locator("#grid").focus();
     await page.keyboard.press("Enter");

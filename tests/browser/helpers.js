@@ -9,10 +9,10 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import axe from "axe-core";
 import { chromium } from "playwright-core";
 
-const project = fileURLToPath(new URL("../..", import.meta.url));
+export const project = fileURLToPath(new URL("../..", import.meta.url));
 const TIMEOUT = 30_000;
 
-function locate(what, variable, candidates) {
+export function locate(what, variable, candidates) {
   const location = process.env[variable] ?? candidates.find((location) => {
     try {
       accessSync(location);
@@ -25,7 +25,7 @@ function locate(what, variable, candidates) {
   return location;
 }
 
-const built = (name) => [join(project, "target/debug", name), join(project, "target/release", name)];
+export const built = (name) => [join(project, "target/debug", name), join(project, "target/release", name)];
 const command = () => locate("evenkeel", "EVENKEEL_BIN", built("evenkeel"));
 
 // Polls `condition` until it returns a truthy value, and returns that value. Fails after TIMEOUT.
@@ -39,16 +39,16 @@ export async function until(what, condition) {
   }
 }
 
-// Starts `evenkeel run` with the control API listening on `at`, such as 127.0.0.1:7370.
-export async function run(file, { at = "127.0.0.1:0", token } = {}) {
-  const dir = mkdtempSync(join(tmpdir(), "evenkeel-browser-"));
+// Starts `evenkeel run` with the control API listening on `at`, such as 127.0.0.1:7370. `env` has additional variables.
+export async function run(file, { at = "127.0.0.1:0", token, env, dir = mkdtempSync(join(tmpdir(), "evenkeel-browser-")) } = {}) {
   writeFileSync(join(dir, "fleet.yaml"), file);
-  const args = ["run", "fleet.yaml", "--listen", at, "--external-engine", "--state", join(dir, "state")];
+  const args = ["run", "fleet.yaml", "--listen", at, "--external-engine"];
+  if (!file.includes("cluster: kube")) args.push("--state", join(dir, "state"));
   if (token !== undefined) {
     writeFileSync(join(dir, "token"), `${token}\n`);
     args.push("--token-file", "token");
   }
-  const child = spawn(command(), args, { cwd: dir, stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(command(), args, { cwd: dir, env: { ...process.env, ...env }, stdio: ["ignore", "pipe", "pipe"] });
   const ended = new Promise((done) => child.once("exit", done));
   let output = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text));
@@ -62,9 +62,18 @@ export async function run(file, { at = "127.0.0.1:0", token } = {}) {
     assert(response.ok, `${method} ${path}: ${response.status}`);
     return response.status === 204 ? null : response.json();
   };
-  return {
+  const fleet = {
     url,
     api,
+    dir,
+    // Asks the driver to shut down, as `evenkeel stop` does.
+    stop: () => child.kill("SIGTERM"),
+    // Replaces the driver with a new one that has the same state and address.
+    async restart() {
+      await api("/v1/fleet/shutdown", "POST", { executors: "leave" });
+      await ended;
+      Object.assign(fleet, await run(file, { at: new URL(url).host, token, env, dir }));
+    },
     edit: (text) => writeFileSync(join(dir, "fleet.yaml"), text),
     // Simulates a network that drops all packets.
     freeze: () => child.kill("SIGSTOP"),
@@ -82,6 +91,7 @@ export async function run(file, { at = "127.0.0.1:0", token } = {}) {
       rmSync(dir, { recursive: true, force: true });
     },
   };
+  return fleet;
 }
 
 // With `shutdown: leave`, the executors still exist at the end of the record.
@@ -89,6 +99,7 @@ const FLIGHT = `
 fleet: short
 cluster: fake
 shutdown: leave
+for: 5s
 config: {engine: none, healthy_after: 100ms}
 groups: {one: {target: 3, image: worker}, two: {target: 2, image: worker}}
 simulation: {start: 500ms, crash_rate: 60/min}
@@ -99,15 +110,15 @@ function call(program, dir, ...args) {
   assert.equal(status, 0, stderr);
 }
 
-// Generates a report file from a simulator test case, or from a new flight record if `what` is "flight". `change` may modify the
-// embedded data. Returns the file's URL and the data.
-export function report(what, change = () => {}) {
+// Generates a report file from a simulator test case, or from a new flight record of `fleet` if `what` is "flight". `change` may
+// modify the embedded data. Returns the file's URL and the data.
+export function report(what, change = () => {}, fleet = FLIGHT) {
   const dir = mkdtempSync(join(tmpdir(), "evenkeel-report-"));
   process.once("exit", () => rmSync(dir, { recursive: true, force: true }));
   const file = join(dir, "page.html");
   if (what === "flight") {
-    writeFileSync(join(dir, "fleet.yaml"), FLIGHT);
-    call(command(), dir, "run", "fleet.yaml", "--for", "5s", "--record", "flight.jsonl");
+    writeFileSync(join(dir, "fleet.yaml"), fleet);
+    call(command(), dir, "run", "fleet.yaml", "--record", "flight.jsonl");
     call(command(), dir, "report", "flight.jsonl", "-o", file);
   } else {
     call(locate("evenkeel-sim", "EVENKEEL_SIM", built("evenkeel-sim")), project, "report", what, "-o", file);
@@ -125,8 +136,8 @@ export async function launchBrowser() {
 }
 
 // Opens a page in a new browser context. `errors` collects console errors, warnings, and requests to other hosts.
-export async function visit(browser, url, { width = 1280, height = 900, scheme = "light" } = {}) {
-  const context = await browser.newContext({ viewport: { width, height }, colorScheme: scheme, acceptDownloads: true });
+export async function visit(browser, url, { width = 1280, height = 900, scheme = "light", timezoneId } = {}) {
+  const context = await browser.newContext({ viewport: { width, height }, colorScheme: scheme, timezoneId, acceptDownloads: true });
   context.setDefaultTimeout(TIMEOUT);
   const page = await context.newPage();
   const errors = [];
@@ -157,3 +168,52 @@ export async function history(browser, fleet, fragment = "") {
 }
 
 export const text = (page, selector) => page.locator(selector).textContent();
+
+// Ignores the errors that the browser itself logs for rejected or failed requests.
+export const withoutNetworkErrors = (errors) => errors.filter((text) => !text.startsWith("Failed to load resource"));
+
+// Runs `body` with a fleet and its dashboard. `options` are those of `run` and `visit`.
+export async function withDashboard(browser, file, options, body) {
+  const fleet = await run(file, options);
+  try {
+    const { page, errors, close } = await visit(browser, fleet.url, options);
+    try {
+      await body(fleet, page);
+    } catch (error) {
+      const shown = await page.locator("header, #groups, #toast").allInnerTexts();
+      throw new Error([error.message, "The page shows:", ...shown, ...errors].join("\n"), { cause: error });
+    }
+    assert.deepEqual(options.hasRejectedRequests ? withoutNetworkErrors(errors) : errors, []);
+    await close();
+  } finally {
+    await fleet.end();
+  }
+}
+
+export const toast = (page, hasText) => page.locator("#toast", { hasText }).waitFor();
+export const openExecutor = (page, id) => page.locator("#notices").getByRole("button", { name: id, exact: true }).first().click();
+
+// Presses a button and confirms. Returns the text of the confirmation.
+export async function confirm(page, button, verb = button) {
+  await page.getByRole("button", { name: button, exact: true }).click();
+  const consequence = await text(page, "#confirm-text");
+  await page.getByRole("dialog").getByRole("button", { name: verb }).click();
+  return consequence;
+}
+
+export const groupRow = (page, name) => page.locator(".group", { has: page.getByRole("heading", { name, exact: true }) });
+
+// Waits until the banner, or the row of `group`, has the color `status` and text that matches all `patterns`, and prints all of the
+// verdict that the API serves. Returns the text.
+export async function showsVerdict(fleet, page, { status, group }, ...patterns) {
+  const element = group === undefined ? page.locator("#verdict") : groupRow(page, group);
+  return until(`${group ?? "the banner"} is ${status} and shows ${patterns.join(" and ")}`, async () => {
+    const served = await fleet.api("/v1/fleet");
+    const { headline, summary, conditions } = (group === undefined ? served : served.groups[group]).verdict;
+    const [color, shown] = await element.evaluate((element) => [element.dataset.status, element.innerText]);
+    const causes = conditions.filter(({ action }) => action !== "none");
+    const parts = [headline, ...causes.map(({ message }) => message), ...(group === undefined ? [summary, ...causes.map(({ remedy }) => remedy)] : [])];
+    const isComplete = parts.every((part) => shown.toLowerCase().includes(part.toLowerCase()));
+    return color === status && isComplete && patterns.every((pattern) => pattern.test(shown)) && shown;
+  });
+}

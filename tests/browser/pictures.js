@@ -28,6 +28,7 @@ groups:
 simulation: {seed: 3, nodes: 12, start: 1s, crash_rate: 90/min}
 `;
 
+const waitForVerdict = (page) => page.locator("#verdict[data-status]").waitFor();
 const waitForHeadline = (page, word) => page.locator("#verdict-headline", { hasText: word }).waitFor();
 
 async function screenshot(browser, url, name, prepare, size = {}) {
@@ -49,13 +50,13 @@ try {
   // Run long enough for the charts to show some history.
   await until("some have failed", async () => (await busy.api("/v1/fleet")).now > 25_000);
   const openLoss = async (page) => {
-    await waitForHeadline(page, /At target|Converging/);
+    await waitForVerdict(page);
     await page.locator("#notices li", { hasText: "lost" }).getByRole("button").first().click();
     await page.locator("#detail .history li").first().waitFor();
   };
   await screenshot(browser, busy.url, "dashboard", openLoss);
-  await screenshot(browser, busy.url, "telephone", (page) => waitForHeadline(page, /At target|Converging/), { width: 360, height: 720 });
-  await screenshot(browser, `${busy.url}/past`, "past", (page) => waitForHeadline(page, "OK."));
+  await screenshot(browser, busy.url, "telephone", waitForVerdict, { width: 360, height: 720 });
+  await screenshot(browser, `${busy.url}/past`, "past", waitForVerdict);
   await screenshot(browser, halted.url, "halted", (page) => waitForHeadline(page, "Halted."), { height: 480 });
 } finally {
   await Promise.all([busy.end(), halted.end()]);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { accessibilityViolations, launchBrowser, run, text, until, visit } from "./helpers.js";
+import { accessibilityViolations, launchBrowser, openExecutor, run, text, until, visit, withDashboard } from "./helpers.js";
 
 const FLEET = `
 fleet: laptop
@@ -36,6 +36,17 @@ groups:
     command: [sh, -c, "yes x | tr -d '[:space:]' | head -c 400000; exec sleep 86400"]
 `;
 
+// The executor prints its error after much other output.
+const CRASHING = `
+fleet: crashing
+cluster: process
+config: {engine: none, max_failures: 0}
+groups:
+  workers:
+    target: 1
+    command: [sh, -c, "seq -f 'loading module %g' 60; echo Traceback; echo KeyError: DATABASE_URL; exit 1"]
+`;
+
 // The test stands in for these executors on the standby route.
 const POOL = `
 fleet: warm
@@ -58,7 +69,7 @@ after(async () => {
 
 test("shows the output and the termination of a process", async () => {
   const { page, errors, close } = await visit(browser, fleet.url);
-  await page.locator("#verdict-text", { hasText: "2 executors in 1 group." }).waitFor();
+  await page.locator("#verdict-text", { hasText: "2 of 2 executors are ready" }).waitFor();
   const { id } = (await fleet.api("/v1/executors")).executors[0];
   await page.locator("#notices").getByRole("button", { name: id, exact: true }).first().click();
   const log = page.locator("#detail pre", { hasText: `worker ${id} works as` });
@@ -90,11 +101,23 @@ test("shows the output and the termination of a process", async () => {
   });
   await page.getByLabel("Target of workers").fill("3");
   await page.getByRole("button", { name: "Scale workers" }).click();
-  await page.locator("#verdict-text", { hasText: "3 executors in 1 group." }).waitFor();
+  await page.locator("#verdict-text", { hasText: "3 of 3 executors are ready" }).waitFor();
   assert.match(await text(page, "#executors-title"), /executors/);
   assert.deepEqual(errors, []);
   await close();
 });
+
+test("shows the end of a failed process's output, line by line", () => withDashboard(browser, CRASHING, {}, async (_, page) => {
+  const end = /module 60\nTraceback\nKeyError: DATABASE_URL\s*$/;
+  assert.match(await page.locator("#notices li", { hasText: "lost 1-1" }).innerText(), end);
+  await openExecutor(page, "1-1");
+  for (const selector of ["#detail .evidence", "#verdict .evidence"]) {
+    const evidence = page.locator(selector);
+    assert.match(await evidence.innerText(), end);
+    await until("the end is in view", () => evidence.evaluate((box) => box.scrollTop + box.clientHeight >= box.scrollHeight - 1));
+  }
+  assert.deepEqual(await accessibilityViolations(page), []);
+}));
 
 test("streams a log as plain text", async () => {
   const talkers = await run(TALKERS);
@@ -174,7 +197,7 @@ test("shows a pool's executors, queue and users", async () => {
     assert(await post("/v1/hires", { count: 5 }));
     await waitForRow("#pool-groups", /^python\|0\|2\|3\|\d+ s\|\d+ m?s$/);
     await waitForRow("#pool-users", /^the owner\|2\|3\|[1-9]/);
-    await page.locator("#verdict", { hasText: "Users are waiting." }).waitFor();
+    await page.locator("#verdict", { hasText: /Users have waited up to .* for 3 executors of python/ }).waitFor();
     await page.locator("#notices").getByRole("button", { name: "1-1", exact: true }).first().click();
     await page.locator("#detail dl", { hasText: "python" }).waitFor();
     await page.unroute("**/v1/executors");

@@ -44,7 +44,7 @@ async function open(file, options) {
 async function assertShowsData(page, data) {
   assert.equal(await lanes(page), data.lanes.length);
   assert.equal(await text(page, "#title"), data.name);
-  assert.equal(await text(page, "#verdict-headline"), data.source === "story" || data.at_target ? "OK." : "Not at target.");
+  assert.equal(await text(page, "#verdict-headline"), data.source === "story" ? "OK." : `${data.status.headline.replace(/./, (letter) => letter.toUpperCase())}.`);
 
   // The slider responds to the keyboard and the pointer, and the tables follow it.
   await press(page, "#at", "Home");
@@ -89,6 +89,23 @@ test("shows the flight record of a run", async () => {
   const { page, data, done } = await open(report("flight"));
   await assertShowsData(page, data);
   assert.match(await text(page, "#facts"), /a flight record/);
+  await done();
+});
+
+test("labels the axis with the time of day, like the panels", async () => {
+  const file = report(TEST_CASE, (data) => (data.origin = Date.UTC(2027, 0, 5, 9, 14, 58, 300)));
+  const { page, done } = await open(file, { timezoneId: "Asia/Kolkata" });
+  const labels = await page.evaluate(() => {
+    const drawn = [];
+    context.fillText = (text) => drawn.push(text);
+    setView(0, 5000);
+    setTime(1234);
+    drawChart();
+    return drawn.filter((text) => /^\d\d:\d\d/.test(text));
+  });
+  assert.deepEqual(labels, ["14:44:59", "14:45:00", "14:45:01", "14:45:02", "14:45:03", "14:44:59.534"]);
+  await settled(page);
+  assert.equal(await text(page, "#at-text"), labels.at(-1));
   await done();
 });
 

@@ -1,8 +1,10 @@
-// The dashboard and the history of a fleet in trouble: each color and message must follow from the fleet's status.
+// The dashboard and the history of a fleet in trouble, or that others change at the same time.
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { accessibilityViolations, history, launchBrowser, run, text, until, visit } from "./helpers.js";
+import {
+  accessibilityViolations, confirm, groupRow, history, launchBrowser, openExecutor, run, showsVerdict, text, toast, until, visit, withDashboard,
+} from "./helpers.js";
 
 const fleetFile = (config = "") => `
 fleet: ledger
@@ -21,24 +23,13 @@ before(async () => {
 after(() => browser?.close());
 
 // Runs `body` with a converged fleet and its dashboard.
-async function withFleet({ config, ...window }, body) {
-  const fleet = await run(fleetFile(config));
-  try {
-    const { page, errors, close } = await visit(browser, fleet.url, window);
-    await page.locator("#verdict[data-status=well]").waitFor();
-    await body(fleet, page);
-    assert.deepEqual(errors, []);
-    await close();
-  } finally {
-    await fleet.end();
-  }
-}
+const withFleet = ({ config, ...options }, body) => withDashboard(browser, fleetFile(config), options, async (fleet, page) => {
+  await page.locator("#verdict[data-status=well]").waitFor();
+  await body(fleet, page);
+});
 
 const groupOf = async (fleet, name) => (await fleet.api("/v1/fleet")).groups[name];
 const executorOf = async (fleet, group) => (await fleet.api("/v1/executors")).executors.find((one) => one.group === group && one.counting).id;
-const groupRow = (page, name, status) => page.locator(`.group[data-status=${status}]`, { has: page.getByRole("heading", { name, exact: true }) });
-const toast = (page, hasText) => page.locator("#toast", { hasText }).waitFor();
-const openExecutor = (page, id) => page.locator("#notices").getByRole("button", { name: id, exact: true }).first().click();
 
 // Fails an executor of ingest, and returns its id once the failure counts.
 async function fail(fleet) {
@@ -48,64 +39,34 @@ async function fail(fleet) {
   return id;
 }
 
-// Presses a button and confirms. Returns the text of the confirmation.
-async function confirm(page, button, verb) {
-  await page.getByRole("button", { name: button, exact: true }).click();
-  const consequence = await text(page, "#confirm-text");
-  await page.getByRole("dialog").getByRole("button", { name: verb }).click();
-  return consequence;
-}
-
 test("a group that keeps failing is not green, even at its target", () => withFleet({}, async (fleet, page) => {
   for (let n = 0; n < 3; n += 1) {
     await fail(fleet);
     await until("the executor is replaced", async () => (await fleet.api("/v1/fleet")).at_target);
   }
-  await page.locator("#verdict-headline", { hasText: "Failing." }).waitFor();
-  const color = (row) => row.locator("canvas").evaluate((canvas) => getComputedStyle(canvas).color);
-  assert.notEqual(await color(groupRow(page, "ingest", "differs")), await color(groupRow(page, "train", "well")));
+  await showsVerdict(fleet, page, { status: "differs" }, /No Heartbeat/);
+  await showsVerdict(fleet, page, { status: "well", group: "train" });
+  const color = (name) => groupRow(page, name).locator("canvas").evaluate((canvas) => getComputedStyle(canvas).color);
+  assert.notEqual(await color("ingest"), await color("train"));
   assert.deepEqual(await accessibilityViolations(page), []);
 }));
 
 test("actions on a halted or suspended fleet promise no executor", () => withFleet({ config: "max_failures: 0" }, async (fleet, page) => {
   await fail(fleet);
-  await groupRow(page, "ingest", "broken").waitFor();
-  const halted = "No new executor starts while the fleet is halted.";
+  await showsVerdict(fleet, page, { status: "broken", group: "ingest" });
   const id = await executorOf(fleet, "train");
   await openExecutor(page, id);
-  assert((await confirm(page, "Kill", "Kill")).endsWith(halted));
-  await toast(page, `Requested the kill of ${id}. ${halted}`);
-  assert.equal(await confirm(page, "Roll train", "Roll"), halted);
-  await toast(page, `train has 19 outdated executors to replace. ${halted}`);
+  assert.match(await confirm(page, "Kill"), /failure budget/);
+  await toast(page, new RegExp(`${id}.*halted`));
+  assert.match(await confirm(page, "Roll train", "Roll"), /failure budget/);
+  await toast(page, /train.*halted/);
 
   await fleet.api("/v1/fleet/suspension", "PUT", { suspended: true });
-  await page.locator("#verdict-headline", { hasText: "Halted and suspended." }).waitFor();
+  await showsVerdict(fleet, page, { status: "broken" }, /halted/i, /suspended/i, /Resume\s+Unsuspend/);
   await page.getByRole("button", { name: "Resume" }).click();
-  await toast(page, "The failures are forgotten. No new executor starts while the fleet is suspended.");
-  await page.getByRole("button", { name: "Roll train" }).click();
-  await toast(page, "train has no executors to replace. No new executor starts while the fleet is suspended.");
+  await toast(page, /suspended/);
+  await page.locator("#verdict-headline", { hasText: "Suspended." }).waitFor();
 }));
-
-test("actions on a group that backs off promise no executor", async () => {
-  const fleet = await run(`
-fleet: crashing
-cluster: process
-config: {engine: none, max_failures: 1000, backoff_after: 1, backoff_first: 5m}
-groups: {ingest: {target: 1, command: [sh, -c, "exit 1"]}}
-`);
-  try {
-    const { page, close } = await visit(browser, fleet.url);
-    await groupRow(page, "ingest", "broken").locator(".why", { hasText: "next check in" }).waitFor();
-    await page.getByLabel("Target of ingest").fill("3");
-    await page.getByRole("button", { name: "Scale ingest" }).click();
-    await toast(page, "Scaled ingest from 1 to 3. No new executor starts while failures make the group back off");
-    await page.getByRole("button", { name: "Roll ingest" }).click();
-    await toast(page, "ingest has no executors to replace.");
-    await close();
-  } finally {
-    await fleet.end();
-  }
-});
 
 test("the history opens with a halt, and shows when a loss happened", () => withFleet({ config: "max_failures: 0" }, async (fleet) => {
   const from = Date.now();
@@ -121,7 +82,7 @@ test("the history opens with a halt, and shows when a loss happened", () => with
 
   await fleet.api("/v1/fleet/resume", "POST");
   await page.reload();
-  await page.locator("#verdict[data-status=differs]", { hasText: "Halted and resumed." }).waitFor();
+  await page.locator("#verdict:not([data-status=broken])", { hasText: /The fleet was halted from .* until / }).waitFor();
   assert.deepEqual(errors, []);
   await close();
 }));
@@ -183,7 +144,7 @@ test("a target that has changed elsewhere is not overwritten unnoticed", () => w
 
 test("a rejected edit of the fleet file is shown until it is corrected", () => withFleet({}, async (fleet, page) => {
   fleet.edit(fleetFile().replace("target: 2,", "target: many,"));
-  await page.locator("#verdict[data-status=differs] #reasons", { hasText: /groups\.ingest\.target.*the fleet is unchanged/s }).waitFor();
+  await page.locator("#verdict:not([data-status=well]) #reasons", { hasText: /groups\.ingest\.target.*the fleet is unchanged/s }).waitFor();
   fleet.edit(fleetFile());
   await page.locator("#verdict[data-status=well]").waitFor();
   assert.equal(await text(page, "#reasons"), "");

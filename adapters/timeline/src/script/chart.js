@@ -69,9 +69,7 @@ const TICKS = [
 function ticks() {
   const fits = Math.max(plotWidth() / (size.width < 600 ? 90 : 120), 1);
   const interval = TICKS.find((tick) => (ui.to - ui.from) / tick <= fits) ?? TICKS[TICKS.length - 1] * 4;
-  const all = [];
-  for (let time = Math.ceil(ui.from / interval) * interval; time <= ui.to; time += interval) all.push(time);
-  return { interval, all };
+  return { interval, all: tickTimes(ui.from, ui.to, interval, data.origin) };
 }
 
 function drawGrid() {
@@ -88,8 +86,8 @@ function drawAxis() {
   for (const time of all) {
     const x = Math.round(xOf(time));
     context.fillRect(x, AXIS - 8, 1, 8);
-    const text = formatClock(time);
-    context.fillText(interval >= 1000 ? text.slice(0, -4) : text, x + 4, AXIS - 12);
+    const text = data.origin === null ? formatClock(time).slice(0, interval >= 1000 ? -4 : undefined) : formatTick(dateAt(time), interval);
+    context.fillText(text, x + 4, AXIS - 12);
   }
   context.fillStyle = colors.line;
   context.fillRect(0, AXIS - 1, size.width, 1);
@@ -122,7 +120,7 @@ function drawMarkers() {
   if (data.calm !== null) line(data.calm, colors.engine, [2, 3], "faults end", AXIS);
   if (verdict.at !== null) line(verdict.at, colors.bad, [6, 3], verdict.invariant ? `${verdict.invariant} violated` : "diverged", AXIS);
   if (omittedLanes && omittedLanes.before < data.ends) line(omittedLanes.before, colors.soft, [1, 4], "executors that ended earlier are omitted", rows.pinnedHeight);
-  line(ui.at, colors.accent, [], formatClock(ui.at), 0);
+  line(ui.at, colors.accent, [], formatTime(ui.at), 0);
 }
 
 function drawGutter() {

@@ -104,5 +104,5 @@ const formatDate = (date) => date.toLocaleString("en-GB", { dateStyle: "medium",
 // Formats a time as the local time of day if that is known, and on the page's clock otherwise.
 function formatTime(time) {
   const date = dateAt(time);
-  return date === null ? formatClock(time) : `${timeOfDay(date)}.${String(date.getMilliseconds()).padStart(3, "0")}`;
+  return date === null ? formatClock(time) : preciseTimeOfDay(date);
 }

@@ -21,6 +21,23 @@ function replaceContent(element, ...children) {
   if (focusedKey !== undefined) element.querySelector(`[data-key="${CSS.escape(focusedKey)}"]`)?.focus();
 }
 
+// Replaces an element's content only if its text changes, so that text selection and screen readers are not disturbed.
+function update(element, ...children) {
+  const next = document.createDocumentFragment();
+  next.append(...children);
+  if (next.textContent !== element.textContent) replaceContent(element, ...next.childNodes);
+}
+
+// Renders an executor's last output, or other evidence, with its lines. Long text is scrolled to its end, where the error is.
+function renderEvidence(text, label = "Evidence") {
+  const element = createElement("pre", { class: "evidence", tabindex: "0", role: "group", "aria-label": label, "data-key": "evidence" }, text.trimEnd());
+  requestAnimationFrame(() => (element.scrollTop = element.scrollHeight));
+  return element;
+}
+
+// Renders the sentence about a task that a deadline cut short, if there is one.
+const renderCut = (cut) => (cut ? [createElement("p", { class: "cut" }, toSentence(cut))] : []);
+
 // Shows a tooltip next to the pointer, or hides it if `text` is null.
 function showTip(event, text) {
   const tip = byId("tip");
@@ -70,10 +87,28 @@ function formatDuration(time) {
   return parts.join(" ");
 }
 
+const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+const toSentence = (text) => (text === "" ? "" : `${capitalize(text)}.`);
 const pluralize = (count, singular, plural = `${singular}s`) => `${count.toLocaleString("en")} ${count === 1 ? singular : plural}`;
 
 const pad2 = (number) => String(number).padStart(2, "0");
 const timeOfDay = (date) => `${pad2(date.getHours())}:${pad2(date.getMinutes())}:${pad2(date.getSeconds())}`;
+const preciseTimeOfDay = (date) => `${timeOfDay(date)}.${String(date.getMilliseconds()).padStart(3, "0")}`;
+
+// Returns the times of an axis's ticks. They are round times of day if `origin`, the Unix time of time 0, is known.
+function tickTimes(from, to, interval, origin) {
+  const shift = origin === null ? 0 : origin - new Date(origin).getTimezoneOffset() * 60000;
+  const all = [];
+  for (let time = Math.ceil((from + shift) / interval) * interval - shift; time <= to; time += interval) all.push(time);
+  return all;
+}
+
+// Formats a tick's date as precisely as the interval between ticks requires.
+function formatTick(date, interval) {
+  if (interval >= 86400000) return date.toLocaleDateString("en", { month: "short", day: "numeric" });
+  if (interval >= 60000) return timeOfDay(date).slice(0, 5);
+  return interval >= 1000 ? timeOfDay(date) : preciseTimeOfDay(date);
+}
 
 // Returns whether any of the texts contains `search`, in any letter case.
 const matchesSearch = (search, ...texts) => texts.some((text) => text?.toLowerCase().includes(search.toLowerCase()));

@@ -102,7 +102,7 @@ function applyFilters() {
 }
 
 function checkbox(text, checked, change, ...before) {
-  const input = createElement("input", { type: "checkbox", checked });
+  const input = createElement("input", { type: "checkbox", checked, autocomplete: "off" });
   input.addEventListener("change", () => change(input.checked));
   return createElement("label", {}, input, ...before, text);
 }
@@ -142,22 +142,27 @@ function showLegend() {
     createElement("li", {}, markSwatch(KIND.end, true), "failure"));
 }
 
-// Summarizes the page. For a flight record, what happened to the fleet matters more than whether the replay matches.
-function summarize() {
-  const { verdict: { standing, says, at }, halt } = data;
-  const isFlight = data.source === "flight";
-  const replay = `${says.charAt(0).toUpperCase()}${says.slice(1)}.`;
-  if (isFlight && halt !== null) {
-    const lifted = halt.until === null ? "" : ` until ${formatTime(halt.until)}`;
-    const text = `Too many executors had failed by ${formatTime(halt.since)}, so no more were created${lifted}. ${replay}`;
-    if (halt.until === null) return { status: "broken", sign: "✕", headline: "Halted.", text, at: halt.since };
-    return { status: "differs", sign: "!", headline: "Halted and resumed.", text, at: halt.since };
+// The time that the page opens at and that its banner links to: that of a violation or a divergence, or else of the latest halt.
+const notableTime = data.verdict.at ?? (data.source === "flight" ? data.halt?.since : null) ?? null;
+
+// Shows the fleet's verdict at the end of a flight record. A simulation run, or a replay that diverged, shows its own result instead.
+function showResult() {
+  const { verdict: { standing, says }, status, halt } = data;
+  if (data.source !== "flight" || standing !== "well" || status === null) {
+    const [sign, headline] = { well: ["✓", "OK."], broken: ["✕", "Invariant violated."], differs: ["≠", "Diverged."] }[standing];
+    showBanner({ status: standing, sign, headline, text: says });
+    return;
   }
-  if (isFlight && standing === "well" && !data.at_target) {
-    return { status: "differs", sign: "!", headline: "Not at target.", text: `The fleet had not converged when the record ended or its shutdown began. ${replay}`, at };
-  }
-  const [sign, headline] = { well: ["✓", "OK."], broken: ["✕", "Invariant violated."], differs: ["≠", "Diverged."] }[standing];
-  return { status: standing, sign, headline, text: says, at };
+  const notes = [
+    ...(halt !== null && halt.until !== null ? [`The fleet was halted from ${formatTime(halt.since)} until ${formatTime(halt.until)}.`] : []),
+    `This is the status at the end of the record, or before the fleet's shutdown. ${toSentence(says)}`,
+  ];
+  showBanner(bannerOf(status));
+  update(byId("reasons"), ...conditionItems(status, (time) => `at ${formatTime(time)}`), ...notes.map((note) => createElement("li", { class: "soft" }, note)));
+  showLastFailure(status.last_failure, (id) => {
+    const lane = lanes.findIndex((lane) => lane.id === id);
+    return lane < 0 ? id : laneButton(lane, "failure");
+  });
 }
 
 function showHeader() {
@@ -173,18 +178,14 @@ function showHeader() {
     ...(data.source === "story" ? [pluralize(faultMarks.length, "injected event")] : []),
   ];
   byId("facts").textContent = `${parts.join(" · ")}. Lanes show what the leading controller knows.`;
-  const verdict = summarize();
-  byId("verdict").dataset.status = verdict.status;
-  byId("verdict-sign").textContent = verdict.sign;
-  byId("verdict-headline").textContent = verdict.headline;
-  byId("verdict-text").textContent = verdict.text;
-  if (verdict.at !== null) {
+  showResult();
+  if (notableTime !== null) {
     byId("verdict-go").hidden = false;
-    byId("verdict-go").textContent = `Go to ${formatTime(verdict.at)}`;
+    byId("verdict-go").textContent = `Go to ${formatTime(notableTime)}`;
     byId("verdict-go").addEventListener("click", () => {
       const half = Math.min(data.ends, 120000) / 2;
-      setView(verdict.at - half, verdict.at + half);
-      setTime(verdict.at);
+      setView(notableTime - half, notableTime + half);
+      setTime(notableTime);
     });
   }
   if (data.left_out.length > 0) {
@@ -381,7 +382,7 @@ function init() {
   bindThemeButton(byId("theme"), repaint);
   bindPointerEvents();
   bindKeys();
-  setTime(summarize().at ?? data.calm ?? data.ends);
+  setTime(notableTime ?? data.calm ?? data.ends);
   // The URL fragment #at=12345 selects a time, and #executor=1-17 selects an executor.
   const named = /^#(at|executor)=([\d-]+)$/.exec(location.hash);
   if (named?.[1] === "at") setTime(Number(named[2]));

@@ -149,7 +149,7 @@ function showMarks(all) {
       ...(entry.rule ? pair("rule", ruleTag(entry.rule, entry.kind === KIND.end), ` ${meaningOf(entry.rule, entry.kind === KIND.end) ?? ""}`) : [])),
   ];
   if (entry.kind === KIND.end && entry.lane !== null && lanes[entry.lane].end?.evidence) {
-    children.push(createElement("p", { class: "soft" }, `Evidence: ${lanes[entry.lane].end.evidence}`));
+    children.push(...renderCut(lanes[entry.lane].end.cut), renderEvidence(lanes[entry.lane].end.evidence));
   }
   if (all.length > 1) {
     children.push(createElement("h3", {}, `${all.length} marks at this position`));
@@ -190,8 +190,9 @@ function showLane(index, change) {
     createElement("p", { class: "what" }, createElement("span", {}, `executor ${lane.id}`)),
     createElement("dl", {},
       ...pair("group", groups[lane.group].name),
-      ...(lane.end ? pair("termination", timeTag(lane.end.at), ` ${lane.end.cause}`, lane.end.failure ? " (a failure)" : "") : pair("termination", "none")),
-      ...(lane.end?.evidence ? pair("evidence", lane.end.evidence) : [])),
+      ...(lane.end ? pair("termination", timeTag(lane.end.at), ` ${lane.end.cause}`, lane.end.failure ? " (a failure)" : "") : pair("termination", "none"))),
+    ...renderCut(lane.end?.cut),
+    ...(lane.end?.evidence ? [renderEvidence(lane.end.evidence)] : []),
   ];
   if (change !== null) {
     const [at, bits, number] = lane.changes[change];

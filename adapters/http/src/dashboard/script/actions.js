@@ -1,23 +1,25 @@
 // User actions: sends them to the control API and shows the result.
 
+const TOAST_DURATION = 12000;
 let toastTimer = 0;
 
-// Shows a message at the bottom of the page. A success disappears after a few seconds; an error stays until the next message.
+// Shows a message at the bottom of the page, until the user dismisses it or TOAST_DURATION has passed.
 function showToast(text, failed = false) {
-  const toast = byId("toast");
-  toast.textContent = text;
-  toast.dataset.failed = String(failed);
+  byId("toast-text").textContent = text;
+  byId("toast-close").hidden = text === "";
+  byId("toast").dataset.failed = String(failed);
   clearTimeout(toastTimer);
-  if (!failed) toastTimer = setTimeout(() => toast.replaceChildren(), 8000);
+  if (text !== "") toastTimer = setTimeout(hideToast, TOAST_DURATION);
 }
 
-// Sends a request and shows the error if it fails. Otherwise shows the sentences that `describe` derives from the fleet's new
-// status. Returns whether it succeeded.
-async function sendAction(describe, path, method, body) {
+const hideToast = () => showToast("");
+
+// Sends a request, and shows what the controller says will happen, or why it refuses. Returns whether it succeeded.
+async function sendAction(path, method, body) {
   try {
-    await request(path, { method, body });
-    const isCurrent = await tryRefreshFleet();
-    showToast(isCurrent ? describe().filter((sentence) => sentence).join(" ") : "The request was accepted, but its effect is not known yet.");
+    const response = await request(path, { method, body });
+    await tryRefreshFleet();
+    showToast(response.headers.get("Evenkeel-Effect") ?? "The request was accepted.");
     pollSoon();
     return true;
   } catch (error) {
@@ -26,8 +28,8 @@ async function sendAction(describe, path, method, body) {
   }
 }
 
-// Refreshes the fleet's status, and returns whether that succeeded. The next poll reports a failure.
-const tryRefreshFleet = () => refreshFleet().then(() => true, () => false);
+// Refreshes the fleet's status. The next poll reports a failure.
+const tryRefreshFleet = () => refreshFleet().catch(() => {});
 
 // Asks the user to confirm an irreversible action.
 function confirmAction(question, consequence, verb) {
@@ -50,22 +52,26 @@ function confirmAction(question, consequence, verb) {
   });
 }
 
+// Returns a sentence for a confirmation about the problem that a group has, or an empty string.
+function warningAbout(name) {
+  const { action, conditions } = latest.fleet.groups[name]?.verdict ?? { action: "none" };
+  return action === "none" || conditions.length === 0 ? "" : ` Note that the group has a problem: ${conditions[0].message}.`;
+}
+
 async function suspend() {
-  const { fleet } = latest;
-  const count = pluralize(sumOf(fleet, "current"), "executor");
-  if (await confirmAction(`Suspend ${fleet.fleet}?`, `Its ${count} will be released, and none will be created until you unsuspend the fleet.`, "Suspend")) {
-    await sendAction(() => ["The fleet is suspended."], "/v1/fleet/suspension", "PUT", { suspended: true });
+  if (await confirmAction(`Suspend ${latest.fleet.fleet}?`, "Its executors will be released, and none will be created until you unsuspend the fleet.", "Suspend")) {
+    await sendAction("/v1/fleet/suspension", "PUT", { suspended: true });
   }
 }
 
-const resumeFleet = (action) =>
-  action === "resume"
-    ? sendAction(() => ["The failures are forgotten.", obstacleOf()], "/v1/fleet/resume", "POST")
-    : sendAction(() => ["The suspension is lifted.", obstacleOf()], "/v1/fleet/suspension", "PUT", { suspended: false });
+const unsuspend = () => sendAction("/v1/fleet/suspension", "PUT", { suspended: false });
+const resume = () => sendAction("/v1/fleet/resume", "POST");
 
 async function downloadFlightRecord() {
   const button = byId("flight");
-  button.disabled = true;
+  // A disabled button would lose the focus.
+  if (button.ariaDisabled === "true") return;
+  button.ariaDisabled = "true";
   try {
     const record = await fetchBody("/v1/flight", longTimeout(), (response) => response.blob());
     const link = createElement("a", { href: URL.createObjectURL(record), download: `${latest.fleet?.fleet ?? "fleet"}.flight.jsonl` });
@@ -76,6 +82,6 @@ async function downloadFlightRecord() {
   } catch (error) {
     showToast(error instanceof ApiError ? `Cannot download the flight record: ${error.message}.` : "The controller is not responding.", true);
   } finally {
-    button.disabled = false;
+    button.ariaDisabled = null;
   }
 }

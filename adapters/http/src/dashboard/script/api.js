@@ -61,7 +61,9 @@ function promptForToken(wasWrong) {
         createElement("label", { for: "token" }, "Token"),
         input,
         createElement("button", { type: "submit", class: "primary" }, "Continue")));
+    // The page cannot work without the token. Browsers close a dialog at a second Escape, even if the first was prevented.
     dialog.addEventListener("cancel", (event) => event.preventDefault());
+    dialog.addEventListener("close", () => dialog.isConnected && dialog.showModal());
     dialog.addEventListener("submit", (event) => {
       event.preventDefault();
       sessionStorage.setItem(TOKEN, input.value);

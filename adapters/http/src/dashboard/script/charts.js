@@ -34,17 +34,6 @@ function addHistory(past) {
   }
 }
 
-// Tolerates 1% of missing executors, because a large fleet is always replacing some.
-const isOffTarget = ([, target, counting, serving]) => serving < Math.ceil(target * 0.99) || counting > target;
-
-// Returns the time since which a group has been off target, or null if it is at its target.
-function offTargetSince(name) {
-  const line = lineOf(name);
-  let since = null;
-  for (let n = line.length - 1; n >= 0 && isOffTarget(line[n]); n -= 1) since = line[n][0];
-  return since;
-}
-
 // The time range of the charts in milliseconds; Infinity shows everything.
 const shownSpan = () => Number(byId("span").value) || Infinity;
 
@@ -74,14 +63,11 @@ function drawLines(canvas, name, status) {
   context.font = "11px system-ui, sans-serif";
   context.textBaseline = "alphabetic";
   const interval = STEPS.find((step) => (to - from) / step <= width / 90) ?? STEPS[STEPS.length - 1];
-  // Align ticks with local wall-clock time, not with the controller's clock.
-  const shift = latest.origin - new Date(latest.origin).getTimezoneOffset() * 60000;
-  for (let time = Math.ceil((from + shift) / interval) * interval - shift; time < to; time += interval) {
+  for (const time of tickTimes(from, to, interval, latest.origin)) {
     const x = Math.round(xOf(time));
     context.fillStyle = colors.faint;
     context.fillRect(x, 0, 1, height - AXIS);
-    const text = timeOfDay(toWallTime(time));
-    const label = interval >= 60000 ? text.slice(0, 5) : text;
+    const label = formatTick(toWallTime(time), interval);
     if (x + context.measureText(label).width + 3 > width) continue;
     context.fillStyle = colors.soft;
     context.fillText(label, x, height - 3);

@@ -32,7 +32,10 @@ function refreshFleet({ isNewController = false } = {}) {
     if (isNewController) latest.origin = null;
     const hasNewClock = syncClock(fleet.now);
     latest.fleet = fleet;
-    if (hasNewClock) reloadHistory();
+    if (hasNewClock) {
+      latest.finalVerdict = null;
+      reloadHistory();
+    }
     markConnected();
     addToLines(fleet);
     showHeader();
@@ -74,7 +77,6 @@ async function reloadHistory() {
   showNotices();
   try {
     addHistory(await fetchBody("/v1/past", longTimeout()));
-    showHeader();
     drawGroups();
   } catch (error) {
     // Without a flight record, the charts start at the current time.
@@ -96,27 +98,42 @@ async function pollExecutors() {
 }
 
 function showApiError(error) {
+  if (latest.finalVerdict !== null) return;
   byId("lost").hidden = false;
   byId("lost").textContent = `The controller rejected the request: ${error.message}.`;
 }
 
 function markDisconnected() {
   const banner = byId("lost");
-  if (latest.disconnectedSince !== null) return;
+  if (latest.disconnectedSince !== null || latest.finalVerdict !== null) return;
   latest.disconnectedSince = new Date();
-  stopNoticeStream();
   document.documentElement.dataset.lost = "true";
   document.title = `? ${latest.fleet?.fleet ?? "no response"} · Evenkeel`;
   const staleNote = latest.fleet === null ? "" : " The data below is from that time.";
-  banner.textContent = `No response from the fleet's controller since ${timeOfDay(latest.disconnectedSince)}.${staleNote} Retrying every second. If the controller was stopped, its executors may still be running: restart it with the same fleet file.`;
+  banner.textContent = `No response from the fleet's controller since ${timeOfDay(latest.disconnectedSince)}.${staleNote} Retrying every second. If the controller has crashed or was killed, restart it with the same fleet file.`;
   banner.hidden = false;
 }
 
-function markConnected() {
+function clearDisconnection() {
   byId("lost").hidden = true;
   delete document.documentElement.dataset.lost;
-  if (latest.disconnectedSince !== null) showToast("Reconnected to the controller.");
   latest.disconnectedSince = null;
+}
+
+function markConnected() {
+  if (latest.disconnectedSince !== null) {
+    showToast("Reconnected to the controller.");
+    // The stream stayed open in case it still delivered the final verdict, but its connection may be dead.
+    stopNoticeStream();
+  }
+  clearDisconnection();
+}
+
+// Shows the controller's final verdict, until another controller responds.
+function markStopped(verdict) {
+  latest.finalVerdict = verdict;
+  clearDisconnection();
+  showHeader();
 }
 
 function repaint() {
@@ -129,14 +146,31 @@ function repaint() {
   if (details) showExecutor();
 }
 
+// When the focused control is removed or hidden, moves the focus to the part of the page that contained it.
+function keepFocusInPlace() {
+  let path = [];
+  const isShown = (element) => element.isConnected && element.closest("[hidden]") === null;
+  document.addEventListener("focusin", (event) => {
+    if (!event.target.closest("dialog, #toast")) path = event.composedPath().filter((node) => node instanceof Element);
+  });
+  new MutationObserver(() => {
+    const isLost = document.activeElement === document.body || !isShown(document.activeElement);
+    if (!isLost || path.length === 0 || isShown(path[0])) return;
+    path.find((element) => element.hasAttribute("tabindex") && isShown(element))?.focus({ preventScroll: true });
+  }).observe(document.body, { subtree: true, childList: true, attributeFilter: ["hidden"] });
+}
+
+keepFocusInPlace();
 bindThemeButton(byId("theme"), repaint);
 bindGridEvents();
 byId("span").addEventListener("change", drawGroups);
 byId("only-problems").addEventListener("change", showNotices);
 byId("executor-close").addEventListener("click", closeExecutor);
+byId("toast-close").addEventListener("click", hideToast);
 byId("flight").addEventListener("click", downloadFlightRecord);
 byId("suspend").addEventListener("click", suspend);
-byId("verdict-go").addEventListener("click", (event) => resumeFleet(event.target.dataset.go));
+byId("unsuspend").addEventListener("click", unsuspend);
+byId("resume").addEventListener("click", resume);
 document.addEventListener("keydown", (event) => {
   if (event.key === "Escape" && !byId("executor").hidden && !document.querySelector("dialog")) closeExecutor();
 });

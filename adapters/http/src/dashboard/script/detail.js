@@ -13,10 +13,14 @@ function openExecutor(id) {
     showPlaceholder(createElement("p", { class: "empty" }, "Loading…"));
     followLog();
   }
-  byId("executor-title").focus({ preventScroll: true });
-  byId("side").scrollTop = 0;
+  byId("executor").focus({ preventScroll: true });
+  // On a narrow screen, the panel is below the executors instead of beside them.
+  if (getComputedStyle(byId("side")).position === "sticky") byId("side").scrollTop = 0;
+  else byId("executor").scrollIntoView();
   refreshExecutor();
 }
+
+const executorButton = (id) => createElement("button", { type: "button", class: "plain", "data-key": id, click: () => openExecutor(id) }, id);
 
 // Replaces the panel's content with a single message.
 function showPlaceholder(content) {
@@ -32,7 +36,7 @@ function closeExecutor() {
   byId("executor").hidden = true;
   followLog();
   drawGrid();
-  if (hadFocus) grid.focus({ preventScroll: true });
+  if (hadFocus) grid.focus();
 }
 
 // Each request makes the API replay the latest inputs and read the executor's log. The panel therefore refreshes on every poll
@@ -64,7 +68,7 @@ async function refreshExecutor() {
   try {
     fetched = await fetchBody(`/v1/executors/${id}`, longTimeout());
   } catch (error) {
-    if (error instanceof ApiError) fetched = detailsFromNotice(id) ?? { id, refused: error.message };
+    if (error instanceof ApiError || latest.finalVerdict !== null) fetched = detailsFromNotice(id) ?? { id, refused: error instanceof ApiError ? error.message : "the controller has stopped" };
   }
   detailsFetchedAt = performance.now();
   detailsFetchDuration = detailsFetchedAt - began;
@@ -83,12 +87,10 @@ async function refreshExecutor() {
 function detailsFromNotice(id) {
   const lost = notices.findLast(({ notice }) => notice.notice === "lost" && notice.executor === id)?.notice;
   if (!lost) return null;
-  const { name, says } = causeOf(lost.cause);
   const evidence = lost.evidence.message ?? lost.evidence.reason;
-  return { id, class: "gone", life: [], end: { at: lost.at, cause: says, failure: CAUSES[name]?.[2] === true, evidence } };
+  return { id, class: "gone", life: [], end: { at: lost.at, cause: causeOf(lost.cause).says, failure: lost.failure, cut: lost.evidence.cut?.message, evidence } };
 }
 
-const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 const pair = (term, ...value) => [createElement("dt", {}, term), createElement("dd", {}, ...value)];
 const ruleTag = (rule) => (rule ? createElement("span", { class: "rule", title: RULES[rule] }, rule) : null);
 
@@ -102,13 +104,14 @@ function showExecutor() {
   followLog();
 }
 
-function renderTermination({ at, cause, failure, evidence }) {
+function renderTermination({ at, cause, failure, cut, evidence }) {
   const { name, says } = causeOf(cause);
   const [meaning, todo] = CAUSES[name] ?? ["", ""];
   return createElement("div", { class: "termination", "data-failure": String(failure) },
     createElement("p", {}, createElement("strong", {}, says), failure ? ", a failure" : "", " at ", renderWallTime(at)),
-    createElement("p", {}, `${capitalize(meaning)}. `, createElement("span", { class: "todo" }, `What to do: ${todo}.`)),
-    evidence ? createElement("p", { class: "soft" }, `Evidence: ${evidence}`) : null);
+    createElement("p", {}, `${toSentence(meaning)} `, todo ? createElement("span", { class: "todo" }, `What to do: ${todo}.`) : null),
+    ...renderCut(cut),
+    evidence ? renderEvidence(evidence) : null);
 }
 
 function renderFacts({ id, group, node, registered, waits, class: name }) {
@@ -127,8 +130,8 @@ function renderFacts({ id, group, node, registered, waits, class: name }) {
 
 function renderActions({ id, end, class: name }) {
   const buttons = name === "gone" || end ? [] : [
-    createElement("button", { type: "button", "data-key": "release", title: "Drain and then delete this executor", click: release }, "Release"),
-    createElement("button", { type: "button", "data-key": "kill", title: "Delete this executor immediately", click: kill }, "Kill"),
+    createElement("button", { type: "button", "data-key": "release", title: "Remove this executor, after a drain if it has an engine", click: release }, "Release"),
+    createElement("button", { type: "button", "data-key": "kill", title: "Remove this executor without a drain", click: kill }, "Kill"),
   ];
   return createElement("p", { class: "choice" }, ...buttons, createElement("a", { class: "button", "data-key": "past", href: `/past#executor=${id}` }, "Show in history"));
 }
@@ -165,22 +168,13 @@ function renderStateBar(transitions, ends) {
   return line;
 }
 
-// Returns a sentence about what would take the place of an executor.
-function describeReplacement(id, name) {
-  const group = latest.fleet.groups[name];
-  if (group === undefined || executorsById.get(id)?.counting === false) return obstacleOf(name) ?? "It is already leaving.";
-  if (group.current > group.desired) return "It is not replaced, because its group has enough executors without it.";
-  return obstacleOf(name) ?? "Its group creates a replacement.";
-}
-
 // Removes the selected executor after a confirmation. `verb` is Release or Kill.
 async function removeExecutor(verb, consequence) {
   const { id, group } = details;
   await tryRefreshFleet();
-  const replacement = describeReplacement(id, group);
-  if (!(await confirmAction(`${verb} ${id}?`, `${consequence} ${replacement}`, verb))) return;
-  await sendAction(() => [`Requested the ${verb.toLowerCase()} of ${id}.`, obstacleOf(group)], `/v1/executors/${id}/${verb.toLowerCase()}`, "POST");
+  if (!(await confirmAction(`${verb} ${id}?`, `${consequence} Its group's target does not change.${warningAbout(group)}`, verb))) return;
+  await sendAction(`/v1/executors/${id}/${verb.toLowerCase()}`, "POST");
 }
 
-const release = () => removeExecutor("Release", "The executor is drained and then deleted.");
-const kill = () => removeExecutor("Kill", "The executor is deleted immediately, and its work in progress is lost.");
+const release = () => removeExecutor("Release", "The executor will be removed.");
+const kill = () => removeExecutor("Kill", "The executor will be removed, even if it has work in progress.");

@@ -73,7 +73,7 @@ function showClasses(all) {
   const list = byId("classes");
   if (list.children.length === 1) {
     for (const name of CLASSES) {
-      const input = createElement("input", { type: "checkbox", checked: true });
+      const input = createElement("input", { type: "checkbox", checked: true, autocomplete: "off" });
       input.addEventListener("change", () => {
         if (input.checked) hiddenClasses.delete(name);
         else hiddenClasses.add(name);

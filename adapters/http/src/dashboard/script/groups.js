@@ -4,7 +4,7 @@ const rows = new Map();
 
 function createRow(name) {
   const row = { name };
-  const target = createElement("input", { type: "number", min: "0", step: "1", required: true, "aria-label": `Target of ${name}` });
+  const target = createElement("input", { type: "number", min: "0", step: "1", required: true, autocomplete: "off", "aria-label": `Target of ${name}` });
   row.count = createElement("p", { class: "count" });
   row.why = createElement("p", { class: "why" });
   row.canvas = createElement("canvas", { role: "img" });
@@ -57,10 +57,8 @@ async function scale(row, target) {
   }
   const isLargeStep = target >= 100 && target >= 5 * before;
   const current = basis === before ? `The current target is ${now}.` : `While you were typing, the target changed from ${basis.toLocaleString("en")} to ${now}.`;
-  const effect = target > before ? obstacleOf(name) ?? "The new executors are created immediately." : "";
-  if ((isLargeStep || basis !== before) && !(await confirmAction(`Scale ${name} to ${then}?`, `${current} ${effect}`, "Scale"))) return;
-  const describe = () => [`Scaled ${name} from ${before.toLocaleString("en")} to ${target.toLocaleString("en")}.`, target > before && obstacleOf(name)];
-  if (await sendAction(describe, `/v1/groups/${encodeURIComponent(name)}`, "PUT", { target })) discardDraft(row);
+  if ((isLargeStep || basis !== before) && !(await confirmAction(`Scale ${name} to ${then}?`, current + warningAbout(name), "Scale"))) return;
+  if (await sendAction(`/v1/groups/${encodeURIComponent(name)}`, "PUT", { target })) discardDraft(row);
 }
 
 function discardDraft(row) {
@@ -71,47 +69,33 @@ function discardDraft(row) {
 async function roll(name) {
   await tryRefreshFleet();
   const count = latest.fleet.groups[name]?.current ?? 0;
-  const effect = obstacleOf(name) ?? "Executors are replaced gradually, within the group's limits for a rollout.";
-  if (count > 1 && !(await confirmAction(`Replace all ${pluralize(count, "executor")} of ${name}?`, effect, "Roll"))) return;
-  await sendAction(() => [describeRollout(name), obstacleOf(name)], `/v1/groups/${encodeURIComponent(name)}/roll`, "POST");
+  const consequence = `They will be marked as outdated, which starts a rollout.${warningAbout(name)}`;
+  if (count > 1 && !(await confirmAction(`Replace all ${pluralize(count, "executor")} of ${name}?`, consequence, "Roll"))) return;
+  await sendAction(`/v1/groups/${encodeURIComponent(name)}/roll`, "POST");
 }
 
-function describeRollout(name) {
-  const { outdated = 0, rolling = 0, keeps_outdated: keepsOutdated } = latest.fleet.groups[name] ?? {};
-  if (outdated + rolling === 0) return `${name} has no executors to replace.`;
-  if (rolling > 0 && obstacleOf(name) === null) return `Started a rollout of ${name}.`;
-  return `${name} has ${pluralize(outdated, "outdated executor")}${keepsOutdated ? ", and keeps them because roll.on_change is false" : " to replace"}.`;
-}
-
-// Returns the reasons why a group has not converged, and other status notes.
-function statusNotes(group) {
-  const parts = Object.entries(group.unmet).flatMap(([reason, { executors, until, says }]) => {
-    const remaining = formatTimeUntil(until);
-    const messages = says.slice(0, MAX_MESSAGES).map(formatMessage);
-    // If the cluster's messages cover all waiting executors, the generic reason adds nothing.
-    const isExplained = ["starting", "waiting_for_schedule"].includes(reason) && says.reduce((sum, one) => sum + (one.failed ? 0 : one.executors), 0) >= executors;
-    if (isExplained) return messages;
-    return [`${executors > 0 ? `${executors.toLocaleString("en")}: ` : ""}${explanationOf(group, reason)[0]}${remaining === "" ? "" : ` (next check in ${remaining})`}`, ...messages];
+// Returns the parts of a group's verdict, for the line below its chart.
+function statusNotes({ state, headline, summary, conditions, last_failure: failure }) {
+  const notes = conditions.flatMap((condition) => {
+    const { executors, message, details } = condition;
+    return [`${executors > 0 ? `${executors.toLocaleString("en")}: ` : ""}${message}${describeWait(condition, formatTimeUntil)}`, ...details];
   });
-  if (group.rolling > 0) parts.push(`${group.rolling} being replaced`);
-  if (group.outdated > 0) parts.push(`${group.outdated} outdated`);
-  if (group.failures > 0) parts.push(`${pluralize(group.failures, "recent failure")}`);
-  return parts;
+  return [headline, ...(state === "healthy" ? [] : [summary]), ...notes, ...(failure === null ? [] : [`last failure: ${failure.executor}, ${failure.cause}`])];
 }
 
 function showGroup(row) {
   const group = latest.fleet.groups[row.name];
   if (!group) return;
-  const text = [createElement("strong", {}, group.current.toLocaleString("en")), ` of ${group.desired.toLocaleString("en")}`];
+  const desired = group.desired.toLocaleString("en");
+  const text = [createElement("strong", {}, group.current.toLocaleString("en")), group.current > group.desired ? ` (target ${desired})` : ` of ${desired}`];
   if (group.ready !== group.current) text.push(createElement("span", { class: "soft" }, `${group.ready.toLocaleString("en")} ready`));
   update(row.count, ...text);
-  row.element.dataset.status = groupStatus(group);
-  const why = statusNotes(group);
-  update(row.why, ...(why.length > 0 ? why.map((part) => createElement("span", {}, part)) : ["converged"]));
+  row.element.dataset.status = appearanceOf(group.verdict).status;
+  update(row.why, ...statusNotes(group.verdict).map((part) => createElement("span", {}, part)));
   if (!row.isDraft && row.target.value !== String(group.desired)) row.target.value = group.desired;
   if (!row.isDraft) row.basis = group.desired;
   showDraft(row);
-  row.canvas.setAttribute("aria-label", `${row.name} over time; now ${group.current} of ${group.desired}`);
+  row.canvas.setAttribute("aria-label", `${row.name} over time; now ${group.verdict.summary}`);
 }
 
 function showGroups() {

@@ -13,6 +13,13 @@ let noticeEpoch = null;
 let lastEventId = "0";
 let noticeStream = null;
 
+// Describes a finding, which is either an object such as `{"stuck": "1-2"}` or a plain string.
+function describeFinding(finding) {
+  const [name, of] = typeof finding === "string" ? [finding, null] : Object.entries(finding)[0];
+  const subject = of === null ? "" : typeof of === "string" ? ` ${of}` : ` ${of.verb}`;
+  return `${name}${subject}${name in FINDINGS ? `, ${FINDINGS[name][0]}` : ""}`;
+}
+
 // Formats a notice as the command line does. Returns [prefix, executor, suffix], so that the executor can be rendered as a
 // button.
 function formatNotice(notice) {
@@ -24,19 +31,17 @@ function formatNotice(notice) {
       return ["draining ", executor, `: ${RULES[notice.rule] ?? notice.why}`];
     case "refuse":
       return ["refused ", executor, ""];
-    case "lost": {
-      const message = (notice.evidence?.message ?? notice.end?.says)?.split(/\s+/).join(" ") ?? "";
-      return ["lost ", executor, `: ${causeOf(notice.cause).says}${message === "" ? "" : `: ${message.length > 160 ? `${message.slice(0, 160)}…` : message}`}`];
-    }
+    case "lost":
+      return ["lost ", executor, `: ${notice.message}`];
     case "raised":
-    case "cleared": {
-      const { title, what } = findingOf(notice.finding);
-      return [`${notice.notice === "raised" ? "finding" : "resolved"}: ${title}, ${what}`, null, ""];
-    }
+    case "cleared":
+      return [`${notice.notice === "raised" ? "finding" : "resolved"}: ${describeFinding(notice.finding)}`, null, ""];
     case "backoff":
       return [`group ${notice.group} is ${notice.until === null ? "no longer " : ""}backing off`, null, ""];
     case "halted":
-      return ["halted: the failure budget is exhausted, no more executors are created", null, ""];
+      return ["halted: the failure budget is exhausted", null, ""];
+    case "stopped":
+      return [`the controller has stopped: ${notice.verdict.summary}`, null, ""];
     case "missed":
       return ["some notices before this one were missed", null, ""];
     default:
@@ -44,7 +49,8 @@ function formatNotice(notice) {
   }
 }
 
-const isProblem = (notice) => PROBLEM_NOTICES.has(notice.notice) && !(notice.notice === "lost" && EXPECTED_CAUSES.has(causeOf(notice.cause).name));
+const isExpectedLoss = ({ notice, cause, failure, evidence }) => notice === "lost" && EXPECTED_CAUSES.has(causeOf(cause).name) && !failure && !evidence.cut;
+const isProblem = (notice) => PROBLEM_NOTICES.has(notice.notice) && !isExpectedLoss(notice);
 
 function noticeItem(entry) {
   if (entry.item) return entry.item;
@@ -52,7 +58,7 @@ function noticeItem(entry) {
   const [before, executor, after] = formatNotice(notice);
   entry.item = createElement("li", { "data-problem": String(isProblem(notice)) },
     notice.at === undefined ? null : renderWallTime(notice.at, entry.origin),
-    createElement("span", {}, before, entry.isEarlier ? executor : executor && createElement("button", { type: "button", class: "plain", click: () => openExecutor(executor) }, executor), after));
+    createElement("span", {}, before, entry.isEarlier ? executor : executor && executorButton(executor), after));
   return entry.item;
 }
 
@@ -77,6 +83,7 @@ function onNotice(notice) {
   // Store the clock origin with the notice, because a restarted controller has a new one.
   notices.push({ notice, origin: latest.origin });
   if (notices.length > MAX_STORED_NOTICES) notices = notices.slice(-MAX_STORED_NOTICES);
+  if (notice.notice === "stopped") markStopped(notice.verdict);
   if (notice.notice === "missed" || notice.executor !== undefined) pollSoon();
   if (isRenderScheduled) return;
   isRenderScheduled = true;

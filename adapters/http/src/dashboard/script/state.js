@@ -9,6 +9,8 @@ const latest = {
   origin: null,
   // When the controller stopped responding; null while it responds.
   disconnectedSince: null,
+  // The verdict that the controller sent when it stopped; null while it runs, and if it was killed.
+  finalVerdict: null,
 };
 
 const clockNow = () => latest.now + (performance.now() - latest.receivedAt);
@@ -34,18 +36,10 @@ function renderWallTime(time, origin) {
   return createElement("time", { datetime: date.toISOString(), title: `${formatClock(time)} on the controller's clock` }, day + timeOfDay(date));
 }
 
-// Replaces an element's content only if its text changes, so that text selection and screen readers are not disturbed.
-function update(element, ...children) {
-  const next = document.createDocumentFragment();
-  next.append(...children);
-  if (next.textContent !== element.textContent) replaceContent(element, ...next.childNodes);
-}
+// Formats the time remaining until `time`, such as "in 5 s".
+const formatTimeUntil = (time) => (time > clockNow() ? `in ${formatDuration(Math.ceil((time - clockNow()) / 1000) * 1000)}` : "now");
 
-// Formats the time remaining until `time`; empty if less than a second remains.
-function formatTimeUntil(time) {
-  const remaining = time === null || time === undefined ? 0 : time - clockNow();
-  return remaining >= 1000 ? formatDuration(Math.floor(remaining / 1000) * 1000) : "";
-}
+const sumOf = (fleet, field) => Object.values(fleet.groups).reduce((sum, group) => sum + group[field], 0);
 
 // Returns the name and description of a cause, given as text such as `app_failed(exit_code: 1)` or in its JSON form.
 function causeOf(cause) {
