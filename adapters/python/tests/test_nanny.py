@@ -19,7 +19,7 @@ from distributed import Client, NannyPlugin, WorkerPlugin, get_worker
 from distributed.diagnostics.plugin import Environ
 
 from conftest import TIMEOUT, until
-from dask_evenkeel import EvenkeelCluster
+from dask_evenkeel import EvenkeelCluster, WorkersFailed
 
 MakeCluster = Callable[..., EvenkeelCluster]
 
@@ -112,6 +112,46 @@ def test_late_workers_have_a_plugins_variables_from_their_start(make_cluster: Ma
         cluster.scale(3)
         client.wait_for_workers(3, TIMEOUT)
         assert list(client.run(observe).values()) == [(9, "JST-9", 1)] * 3
+
+
+def test_frozen_starting_worker_does_not_block_a_plugin(
+    make_cluster: MakeCluster, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.setattr("dask_evenkeel.scheduler.STARTING_WORKERS_TIMEOUT", 0.2)
+    frozen = tmp_path / "frozen"
+    preload = f"""
+import os, signal
+def dask_setup(worker):
+    if not os.path.lexists({str(frozen)!r}):
+        os.symlink(str(os.getpid()), {str(frozen)!r})
+        os.kill(os.getpid(), signal.SIGSTOP)
+"""
+    cluster = make_cluster(0, env={"TZ": "UTC0"}, preload=preload)
+    with Client(cluster) as client:
+        cluster.scale(1)
+        until(frozen.is_symlink)
+        worker = psutil.Process(int(os.readlink(frozen)))
+        until(lambda: worker.status() == psutil.STATUS_STOPPED)
+        client.register_plugin(Environ({"TZ": "JST-9"}))
+        worker.resume()
+        # Only a restart applies the time zone.
+        until(lambda: client.submit(lambda: time.localtime(0).tm_hour, pure=False).result(TIMEOUT) == 9)
+        assert list(cluster.workers) == ["1-1"]
+
+
+def test_deleted_directory_is_named(make_cluster: MakeCluster, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    directory = tmp_path / "notebooks"
+    directory.mkdir()
+    monkeypatch.chdir(directory)
+    cluster = make_cluster(0)
+    with Client(cluster) as client:
+        directory.rmdir()
+        with pytest.raises(FileNotFoundError, match=re.escape(str(directory))):
+            make_cluster(0)
+        os.chdir(tmp_path)
+        cluster.scale(1)
+        with pytest.raises(WorkersFailed, match=re.escape(str(directory))):
+            client.wait_for_workers(1, TIMEOUT)
 
 
 def test_late_workers_ignore_later_changes_in_the_program(

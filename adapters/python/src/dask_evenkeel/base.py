@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import datetime
 import logging
 from collections.abc import Coroutine
 from typing import Any
@@ -35,8 +36,6 @@ class ClusterBase(Cluster):
     _draining: set[str]
     #: Names of the draining workers that were removed by adaptive scaling.
     _removed_by_adaptive: set[str]
-    #: Groups that are in backoff because their workers fail to start, with the reason.
-    _failing: dict[str, str]
     _tasks: set[asyncio.Future[Any]]
 
     @property
@@ -54,6 +53,11 @@ class ClusterBase(Cluster):
         # atomically, but a SortedDict's is not.
         workers: list[WorkerState] = list(dict.values(self.scheduler.workers)) if self.scheduler else []
         return {str(worker.name): worker for worker in sorted(workers, key=lambda worker: worker.address)}
+
+    def _warn(self, message: str) -> None:
+        """Logs a warning, and keeps it for `get_logs`."""
+        self._cluster_manager_logs.append((datetime.datetime.now(), message))
+        logger.warning("%s", message)
 
     def _spawn(self, coroutine: Coroutine[Any, Any, Any]) -> None:
         task = asyncio.ensure_future(coroutine)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import atexit
 import logging
-import os
 import time
 import uuid
 import weakref
@@ -26,18 +25,17 @@ from dask_evenkeel.dashboard import Dashboard
 from dask_evenkeel.dashboard_token import TokenGuard
 from dask_evenkeel.directory import ClusterDirectory
 from dask_evenkeel.fleet import AsyncFleet
-from dask_evenkeel.lifecycle import AWAITED, FAILURES, NAME
+from dask_evenkeel.lifecycle import AWAITED, NAME
 from dask_evenkeel.pending import PendingWorkers, WorkersFailed
 from dask_evenkeel.pool import Pool
 from dask_evenkeel.scaling import Scaling, memory_per_worker, validate_count
 from dask_evenkeel.scheduler import EvenkeelScheduler
-from dask_evenkeel.worker_program import CLOSE_TIMEOUT
+from dask_evenkeel.worker_program import CLOSE_TIMEOUT, working_directory
 from dask_evenkeel.workers import Workers, pod_environment, worker_environment
 
 __all__ = [
     "AWAITED",
     "CONFIG",
-    "FAILURES",
     "GROUP",
     "NAME",
     "EvenkeelCluster",
@@ -169,7 +167,7 @@ class EvenkeelCluster(Scaling, PendingWorkers):
         # A restarted command gets the same groups, variables and directory, so that late workers start like the first ones.
         self._group_keys = {}
         self._env: dict[str, str] = {}
-        self._cwd = os.getcwd()
+        self._cwd = working_directory()
         self._api: AsyncFleet | None = None
         self._tasks: set[asyncio.Future[Any]] = set()
         self._draining: set[str] = set()
@@ -179,8 +177,6 @@ class EvenkeelCluster(Scaling, PendingWorkers):
         self._group_by_worker = {}
         self._disconnected = set()
         self._terminated = {}
-        self._last_failure = ""
-        self._failing = {}
         self._fatal_error = None
         self._pool_queues = {}
         self._network: list[str] = []
@@ -258,7 +254,7 @@ class EvenkeelCluster(Scaling, PendingWorkers):
             self._scheduler_watcher = asyncio.ensure_future(self._close_with_scheduler())
             self._spawn(self._supervise())
             self._spawn(self._fail_unrunnable_tasks())
-            self._spawn(self._log_pending_reasons())
+            self._spawn(self._log_verdict())
             if pool and pool.timeout is not None:
                 await self._wait_until_connected(self._targets[GROUP], pool.timeout)
                 await self._wait_until_connected(min(1, self._targets[GROUP]), 60)  # raises if the pool has provided none
@@ -344,7 +340,6 @@ class EvenkeelCluster(Scaling, PendingWorkers):
                 self._fatal_error = error
                 continue
             since, self._fatal_error = "0", None
-            self._failing.clear()  # the new process reports backoffs again
             for group in list(self._targets):  # targets set while the command was down were not delivered
                 self._spawn(self._send_target(group))
 

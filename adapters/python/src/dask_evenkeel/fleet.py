@@ -14,8 +14,24 @@ from urllib.parse import quote
 
 from dask_evenkeel.listener import Listener
 from dask_evenkeel.transport import READ_TIMEOUT, FilePath, FleetError, Notice, Transport, with_timeout
+from dask_evenkeel.verdict import Verdict
 
-__all__ = ["AsyncFleet", "Blocked", "Executor", "Fleet", "FleetError", "FleetStatus", "GroupStatus", "Life", "Notice", "PoolWait"]
+__all__ = [
+    "AsyncFleet",
+    "Blocked",
+    "Executor",
+    "Fleet",
+    "FleetError",
+    "FleetStatus",
+    "GroupStatus",
+    "Life",
+    "Notice",
+    "PoolWait",
+    "Verdict",
+]
+
+#: The response header that says what a request will cause.
+EFFECT_HEADER = "Evenkeel-Effect"
 
 End = Literal["delete", "drain", "leave"]
 Reason = Literal["preempted", "evicted", "node_lost"]
@@ -54,6 +70,7 @@ class GroupStatus(_OptionalGroupStatus):
     outdated: int
     rolling: int
     unmet: dict[str, dict[str, Any]]
+    verdict: Verdict
 
 
 class FleetStatus(TypedDict):
@@ -64,6 +81,7 @@ class FleetStatus(TypedDict):
     at_target: bool
     groups: dict[str, GroupStatus]
     findings: list[dict[str, Any]]
+    verdict: Verdict
 
 
 Executor = TypedDict(
@@ -141,9 +159,11 @@ class Fleet:
     """A blocking client for a fleet's control API.
 
     `token_file` is read for every request. `ca_file` has the certificates to trust for an https URL, instead of the system's.
+    The methods that change the fleet return the driver's description of what will happen. If a request can have no effect,
+    they raise `FleetError` with status 409.
 
     >>> fleet = Fleet("http://127.0.0.1:7370")
-    >>> fleet.scale("workers", 5)
+    >>> print(fleet.scale("workers", 5))
     >>> for notice in fleet.notices():
     ...     print(notice.kind, notice.executor, notice.cause)
     """
@@ -165,6 +185,11 @@ class Fleet:
             text = response.read()
         return json.loads(text) if text else None
 
+    def _command(self, call: Call) -> str:
+        method, path, body = call
+        with self._transport.request(method, path, _encode(body)) as response:
+            return response.headers.get(EFFECT_HEADER, "")
+
     def status(self) -> FleetStatus:
         """Returns the fleet's status."""
         status: FleetStatus = self._request(("GET", "/v1/fleet", None))
@@ -180,33 +205,33 @@ class Fleet:
         life: Life = self._request(("GET", f"/v1/executors/{quote(str(executor), safe='')}", None))
         return life
 
-    def scale(self, group: str, target: int | None = None, *, release: Iterable[str] = (), kill: Iterable[str] = ()) -> None:
+    def scale(self, group: str, target: int | None = None, *, release: Iterable[str] = (), kill: Iterable[str] = ()) -> str:
         """Sets a group's target and, in the same update, releases or kills the given executors."""
-        self._request(_scale(group, target, release, kill))
+        return self._command(_scale(group, target, release, kill))
 
-    def set_group(self, group: str, keys: Mapping[str, Any]) -> None:
+    def set_group(self, group: str, keys: Mapping[str, Any]) -> str:
         """Adds or replaces a group. `keys` has the same format as a group in a fleet file."""
-        self._request(_group("PUT", group, keys))
+        return self._command(_group("PUT", group, keys))
 
-    def remove_group(self, group: str) -> None:
+    def remove_group(self, group: str) -> str:
         """Removes a group and releases its executors."""
-        self._request(_group("DELETE", group))
+        return self._command(_group("DELETE", group))
 
-    def roll(self, group: str) -> None:
+    def roll(self, group: str) -> str:
         """Replaces the executors of a group one by one."""
-        self._request(_group("POST", group, action="/roll"))
+        return self._command(_group("POST", group, action="/roll"))
 
-    def suspend(self, suspended: bool = True) -> None:
+    def suspend(self, suspended: bool = True) -> str:
         """Releases all executors and creates none until `suspend(False)` is called."""
-        self._request(("PUT", "/v1/fleet/suspension", {"suspended": suspended}))
+        return self._command(("PUT", "/v1/fleet/suspension", {"suspended": suspended}))
 
-    def resume(self) -> None:
+    def resume(self) -> str:
         """Resumes a halted fleet."""
-        self._request(("POST", "/v1/fleet/resume", None))
+        return self._command(("POST", "/v1/fleet/resume", None))
 
-    def shutdown(self, executors: End = "delete") -> None:
+    def shutdown(self, executors: End = "delete") -> str:
         """Shuts the fleet down. `executors` selects whether they are deleted, drained or left running."""
-        self._request(("POST", "/v1/fleet/shutdown", {"executors": executors}))
+        return self._command(("POST", "/v1/fleet/shutdown", {"executors": executors}))
 
     def report(
         self,
@@ -219,13 +244,13 @@ class Fleet:
         """Reports the state of several executors. Idle executors with a higher value in `idle` are removed later."""
         self._request(_report(registered, busy, idle or {}, drained))
 
-    def release(self, executor: str) -> None:
+    def release(self, executor: str) -> str:
         """Drains an executor, then deletes it. The target is unchanged."""
-        self._request(_executor(executor, "release"))
+        return self._command(_executor(executor, "release"))
 
-    def kill(self, executor: str) -> None:
+    def kill(self, executor: str) -> str:
         """Deletes an executor immediately. The target is unchanged."""
-        self._request(_executor(executor, "kill"))
+        return self._command(_executor(executor, "kill"))
 
     def failed(self, executor: str, reason: str, *, within: float | None = None) -> None:
         """Reports an executor as failed. With `within`, it first gets that many seconds to exit by itself."""
@@ -279,6 +304,11 @@ class AsyncFleet:
             text = await with_timeout(response.read(), self._transport.timeout)
         return json.loads(text) if text else None
 
+    async def _command(self, call: Call) -> str:
+        method, path, body = call
+        async with self._transport.stream(method, path, _encode(body)) as response:
+            return response.headers.get(EFFECT_HEADER, "")
+
     async def status(self) -> FleetStatus:
         """Returns the fleet's status."""
         status: FleetStatus = await self._request(("GET", "/v1/fleet", None))
@@ -299,35 +329,33 @@ class AsyncFleet:
         async with self._transport.stream("GET", f"/v1/executors/{quote(executor, safe='')}/log?tail={lines}") as response:
             return (await with_timeout(response.read(), self._transport.timeout)).decode(errors="replace")
 
-    async def scale(
-        self, group: str, target: int | None = None, *, release: Iterable[str] = (), kill: Iterable[str] = ()
-    ) -> None:
+    async def scale(self, group: str, target: int | None = None, *, release: Iterable[str] = (), kill: Iterable[str] = ()) -> str:
         """Sets a group's target and, in the same update, releases or kills the given executors."""
-        await self._request(_scale(group, target, release, kill))
+        return await self._command(_scale(group, target, release, kill))
 
-    async def set_group(self, group: str, keys: Mapping[str, Any]) -> None:
+    async def set_group(self, group: str, keys: Mapping[str, Any]) -> str:
         """Adds or replaces a group. `keys` has the same format as a group in a fleet file."""
-        await self._request(_group("PUT", group, keys))
+        return await self._command(_group("PUT", group, keys))
 
-    async def remove_group(self, group: str) -> None:
+    async def remove_group(self, group: str) -> str:
         """Removes a group and releases its executors."""
-        await self._request(_group("DELETE", group))
+        return await self._command(_group("DELETE", group))
 
-    async def roll(self, group: str) -> None:
+    async def roll(self, group: str) -> str:
         """Replaces the executors of a group one by one."""
-        await self._request(_group("POST", group, action="/roll"))
+        return await self._command(_group("POST", group, action="/roll"))
 
-    async def suspend(self, suspended: bool = True) -> None:
+    async def suspend(self, suspended: bool = True) -> str:
         """Releases all executors and creates none until `suspend(False)` is called."""
-        await self._request(("PUT", "/v1/fleet/suspension", {"suspended": suspended}))
+        return await self._command(("PUT", "/v1/fleet/suspension", {"suspended": suspended}))
 
-    async def resume(self) -> None:
+    async def resume(self) -> str:
         """Resumes a halted fleet."""
-        await self._request(("POST", "/v1/fleet/resume", None))
+        return await self._command(("POST", "/v1/fleet/resume", None))
 
-    async def shutdown(self, executors: End = "delete") -> None:
+    async def shutdown(self, executors: End = "delete") -> str:
         """Shuts the fleet down. `executors` selects whether they are deleted, drained or left running."""
-        await self._request(("POST", "/v1/fleet/shutdown", {"executors": executors}))
+        return await self._command(("POST", "/v1/fleet/shutdown", {"executors": executors}))
 
     async def report(
         self,
@@ -340,13 +368,13 @@ class AsyncFleet:
         """Reports the state of several executors. Idle executors with a higher value in `idle` are removed later."""
         await self._request(_report(registered, busy, idle or {}, drained))
 
-    async def release(self, executor: str) -> None:
+    async def release(self, executor: str) -> str:
         """Drains an executor, then deletes it. The target is unchanged."""
-        await self._request(_executor(executor, "release"))
+        return await self._command(_executor(executor, "release"))
 
-    async def kill(self, executor: str) -> None:
+    async def kill(self, executor: str) -> str:
         """Deletes an executor immediately. The target is unchanged."""
-        await self._request(_executor(executor, "kill"))
+        return await self._command(_executor(executor, "kill"))
 
     async def failed(self, executor: str, reason: str, *, within: float | None = None) -> None:
         """Reports an executor as failed. With `within`, it first gets that many seconds to exit by itself."""

@@ -15,7 +15,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from dask_evenkeel.worker_program import CLIENT_DIR_VARIABLE
+from dask_evenkeel.worker_program import CLIENT_DIR_VARIABLE, working_directory
 
 #: Matches the variables that the loader, Python, Dask or a native library reads only once, and that `enter` cannot apply.
 STARTUP_VARIABLE = re.compile(
@@ -33,7 +33,7 @@ def changes_startup(variables: Mapping[str, str]) -> bool:
 
 def enter(directory: str, args: Sequence[str]) -> None:
     """Changes to the client's directory, and applies the variables in `os.environ` that this process has already read."""
-    private = os.getcwd()
+    private = working_directory()
     try:
         os.chdir(directory)
     except OSError as error:
@@ -68,7 +68,7 @@ def provide_file(path: Path, content: bytes) -> None:
             _hold(path, path)
         is_same = path.read_bytes() == content
     except OSError as error:
-        raise SystemExit(f"cannot provide --file {path} in {os.getcwd()}: {error}") from None
+        raise SystemExit(f"cannot provide --file {path} in {working_directory()}: {error}") from None
     if not is_same:
         raise SystemExit(f"{path.absolute()} differs from the --file of that name; omit --file, and open the file by its path")
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import datetime
 import re
 import signal
 import time
@@ -25,16 +24,6 @@ from dask_evenkeel.worker_program import CLOSE_TIMEOUT
 AWAITED = "awaited-"
 #: Matches the keys of `EvenkeelCluster.workers`.
 NAME = re.compile(rf"{ID.pattern}|{AWAITED}\d+")
-#: Termination causes that count as a failure of the worker.
-FAILURES = {
-    "app_failed",
-    "oom_killed",
-    "vanished",
-    "start_timeout",
-    "start_failed",
-    "create_rejected",
-    "unhealthy",
-}
 #: Termination causes that no task can be responsible for. A clean exit is not among them: a task that makes its worker exit with
 #: status 0 would be retried forever.
 EXTERNAL_CAUSES = {"evicted", "preempted", "node_lost", "deleted_by_other", "missing", "released", "killed", "shrunk", "rolled"}
@@ -57,12 +46,8 @@ class WorkerLifecycle(ClusterBase):
     _names: dict[str, str]
     #: The most recently terminated workers, by name, with their termination and last output.
     _terminated: dict[str, tuple[Termination, str]]
-    _last_failure: str
     #: Disconnected workers that have neither reconnected nor been reported as lost.
     _disconnected: set[str]
-
-    def _on_backoff(self, group: str, started: bool) -> None:
-        raise NotImplementedError
 
     @property
     def workers(self) -> dict[str, str | None]:
@@ -148,8 +133,6 @@ class WorkerLifecycle(ClusterBase):
             self._spawn(self._retire(name))
         elif notice.kind == "lost":
             self._on_lost(notice)
-        elif notice.kind == "backoff":
-            self._on_backoff(str(notice.data.get("group")), notice.data.get("until") is not None)
 
     async def _drain(self, name: str) -> None:
         """Drains a worker: reschedules its waiting tasks, lets running ones finish, moves its results, and removes it."""
@@ -179,7 +162,7 @@ class WorkerLifecycle(ClusterBase):
         await self.scheduler.retire_workers(names=[name], remove=True, close_workers=True)
 
     def _on_lost(self, notice: Notice) -> None:
-        name, cause = notice.executor, notice.cause
+        name, cause, evidence = notice.executor, notice.cause, notice.data.get("evidence") or {}
         description = _describe_loss(notice)
         self._draining.discard(name)
         self._removed_by_adaptive.discard(name)
@@ -188,15 +171,12 @@ class WorkerLifecycle(ClusterBase):
         self.scheduler.restarting.discard(name)
         self._terminated[name] = (
             Termination(description, cause in EXTERNAL_CAUSES or was_restarting),
-            str((notice.data.get("evidence") or {}).get("message") or ""),
+            str(evidence.get("message") or ""),
         )
         while len(self._terminated) > MAX_TERMINATED:
             del self._terminated[next(iter(self._terminated))]
-        if cause not in FAILURES:
-            return
-        self._last_failure = description
-        self._cluster_manager_logs.append((datetime.datetime.now(), self._last_failure))
-        logger.warning("%s", self._last_failure)
+        if notice.data.get("failure") or evidence.get("cut"):
+            self._warn(description)
 
     # Worker logs
 
@@ -230,9 +210,9 @@ def _describe_loss(notice: Notice) -> str:
     evidence = notice.data.get("evidence") or {}
     end = notice.data.get("end") or {}
     code = int(evidence.get("exit_code") or 0)
-    lines = str(evidence.get("message") or "").splitlines()
+    output = str(evidence.get("message") or "")
     # The fleet knows only about its own limit, and not about Dask's.
-    memory_kills = list(filter(MEMORY_KILL.fullmatch, lines))[-1:] if code == 128 + signal.SIGKILL else []
+    memory_kills = list(filter(MEMORY_KILL.fullmatch, output.splitlines()))[-1:] if code == 128 + signal.SIGKILL else []
     parts = [f"worker {notice.executor} was lost: {'oom_killed' if memory_kills else notice.cause}"]
     by_signal = code - 128 in set(signal.Signals)
     if by_signal:
@@ -246,6 +226,11 @@ def _describe_loss(notice: Notice) -> str:
         parts.append(reason)
     if not by_signal and (explanation := end.get("says")):
         parts.append(str(explanation))
-    # Dask's INFO lines about startup would bury the error.
-    relevant_lines = [line for line in lines if " - INFO - " not in line and line.strip() and not MEMORY_KILL.fullmatch(line)]
-    return "\n".join([", ".join(parts), *memory_kills, *relevant_lines])
+    if cut := evidence.get("cut"):
+        parts.append(cut["message"])
+    return "\n".join([", ".join(parts), *memory_kills, *relevant_lines(output)])
+
+
+def relevant_lines(output: str) -> list[str]:
+    """Returns the lines of a worker's output that may explain its end. Dask's INFO lines would bury the error."""
+    return [line for line in output.splitlines() if " - INFO - " not in line and line.strip() and not MEMORY_KILL.fullmatch(line)]

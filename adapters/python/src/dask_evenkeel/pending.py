@@ -3,23 +3,30 @@
 from __future__ import annotations
 
 import asyncio
+import html
+import math
+import re
 import time
 from collections.abc import Awaitable, Mapping
 from contextlib import suppress
 from typing import Any
 
 from distributed.core import Status
+from distributed.exceptions import WorkerStartTimeoutError
 from distributed.metrics import time as dask_time
 from distributed.protocol.pickle import dumps
 
-from dask_evenkeel.base import REQUEST_ERRORS, logger
-from dask_evenkeel.fleet import GroupStatus
-from dask_evenkeel.lifecycle import WorkerLifecycle
+from dask_evenkeel.base import REQUEST_ERRORS
+from dask_evenkeel.fleet import FleetStatus, GroupStatus
+from dask_evenkeel.lifecycle import WorkerLifecycle, relevant_lines
 from dask_evenkeel.pool_queue import PoolQueue
+from dask_evenkeel.verdict import Verdict, describe, describe_condition
 
 #: Cluster statuses in which no more workers will connect.
 CLOSING_STATUSES = (Status.closing, Status.closed)
-#: Seconds between checks for the reasons why workers are pending.
+#: Seconds for which a status of the fleet is reused.
+MAX_STATUS_AGE = 0.2
+#: Seconds between checks of the fleet's verdict.
 PENDING_CHECK_INTERVAL = 5.0
 #: The same for workers from a pool, which normally connect in less than a second.
 POOL_CHECK_INTERVAL = 1.0
@@ -32,17 +39,31 @@ class WorkersFailed(RuntimeError):
 
 
 class PendingWorkers(WorkerLifecycle):
-    """Logs why workers are pending, and fails waiting calls and tasks if no worker can start."""
+    """Shows the fleet's verdict, and fails waiting calls and tasks if no worker can start."""
 
     _fatal_error: Exception | None
     #: The wait of each group that hires from a pool.
     _pool_queues: dict[str, PoolQueue]
+    #: The fleet's latest status, or None if the last request failed, and when that request ended.
+    _status: FleetStatus | None = None
+    _status_at = -math.inf
 
-    def _on_backoff(self, group: str, started: bool) -> None:
-        if started:
-            self._failing[group] = f"workers of group {group!r} fail to start: {self._last_failure}"
-        else:
-            self._failing.pop(group, None)
+    async def _fleet_status(self) -> FleetStatus | None:
+        """Returns the fleet's status, or None if the command does not respond. Callers share recent responses."""
+        if time.monotonic() - self._status_at > MAX_STATUS_AGE:
+            try:
+                self._status = await self._fleet.status()
+            except REQUEST_ERRORS:
+                self._status = None
+            else:
+                self._update_pool_queues(self._status["groups"])
+            self._status_at = time.monotonic()
+        return self._status
+
+    def _update_pool_queues(self, groups: Mapping[str, GroupStatus]) -> None:
+        for group, workers in self._groups.items():
+            if workers.pool:
+                self._pool_queues.setdefault(group, PoolQueue(workers.pool.timeout)).update(groups.get(group))
 
     async def _startup_error(self) -> Exception | None:
         """Returns the error to raise if no worker is connected and none is expected to start, otherwise None."""
@@ -50,25 +71,33 @@ class PendingWorkers(WorkerLifecycle):
             return None
         if self._fatal_error:
             return self._fatal_error
-        active_groups = {group for group, target in self._targets.items() if target}
-        timeouts = [group in self._pool_queues and self._pool_queues[group].failure() for group in sorted(active_groups)]
-        if timeouts and all(timeouts):
-            return WorkersFailed("\n".join(map(str, timeouts)))
-        if not active_groups or not active_groups <= self._failing.keys():
+        if not any(self._targets.values()) or not (status := await self._fleet_status()):
             return None
-        with suppress(*REQUEST_ERRORS):
-            groups = (await self._fleet.status())["groups"]
-            if all(group in self._failing and self._has_failed(groups.get(group)) for group in active_groups):
-                return WorkersFailed("\n".join(self._failing[group] for group in sorted(active_groups)))
-        return None
+        failures = [self._failure_of(group, status) for group, target in sorted(self._targets.items()) if target]
+        return WorkersFailed("\n".join(failures)) if failures and all(failures) else None
 
-    def _has_failed(self, status: GroupStatus | None) -> bool:
-        """Whether a group in backoff should be given up."""
-        if status is None or (blocked := status.get("blocked")) is None:
-            return False
+    def _failure_of(self, name: str, status: FleetStatus) -> str:
+        """Describes why a group should be given up. The text is empty if its workers may still start."""
+        if name in self._pool_queues and (timeout := self._pool_queues[name].failure()):
+            return timeout
+        if (group := status["groups"].get(name)) is None or (blocked := group.get("blocked")) is None:
+            return ""
         # A pod may have failed because of its node, so wait for a probe, which may use another node.
         reasons = ("probe_failed",) if self._are_pods else ("backoff", "probe_failed")
-        return blocked["permanent"] or blocked["reason"] in reasons
+        if not blocked["permanent"] and blocked["reason"] not in reasons:
+            return ""
+        return f"workers of group {name!r} fail to start, and the group is {self._describe(group['verdict'], status['now'])}"
+
+    def _describe(self, verdict: Verdict, now: int) -> str:
+        """Describes a verdict, and ends with the output of its last failure."""
+        lines = [describe(verdict, now)]
+        if failure := verdict["last_failure"]:
+            name = failure["executor"]
+            if name in self._terminated:  # its notice has more of the output
+                lines.append(self._terminated[name][0].description)
+            else:
+                lines += [f"worker {name} was lost: {failure['cause']}", *relevant_lines(failure["output"] or "")]
+        return "\n".join(lines)
 
     async def _fail_unrunnable_tasks(self) -> None:
         """Fails pending tasks with the startup error if no worker can start, so that they don't wait forever."""
@@ -84,48 +113,46 @@ class PendingWorkers(WorkerLifecycle):
                 recommendations.update(follow_ups)
             scheduler.transitions(recommendations, stimulus_id=stimulus)
 
-    async def _log_pending_reasons(self) -> None:
-        """Logs each reason why workers are pending, such as insufficient cluster capacity, once."""
+    async def _log_verdict(self) -> None:
+        """Logs each condition of the fleet's verdict that the user should know of, once until it has passed."""
         logged: set[str] = set()
         first_seen: dict[str, float] = {}
         while True:
             uses_pool = any(workers.pool for workers in self._groups.values())
             await asyncio.sleep(POOL_CHECK_INTERVAL if uses_pool else PENDING_CHECK_INTERVAL)
-            if len(self._connected()) >= sum(self._targets.values()):
-                logged.clear()
-                for queue in self._pool_queues.values():
-                    queue.update(None)
+            if not (status := await self._fleet_status()):
                 continue
+            are_missing = len(self._connected()) < sum(self._targets.values())
+            messages = _warnings(status, are_missing)
             with suppress(*REQUEST_ERRORS):
-                groups = (await self._fleet.status())["groups"]
-                reasons = [reason for group in groups.values() for unmet in group["unmet"].values() for reason in unmet["says"]]
-                messages = {f"workers are pending: {reason['says']}" for reason in reasons if not reason["failed"]}
-                messages |= {f"workers are waiting for the pool: {reason}" for reason in self._update_pool_queues(groups)}
-                unregistered = {
-                    executor["id"]
-                    for executor in await self._fleet.executors()
-                    if executor["class"] == "running" and not executor["registered"] and not executor.get("waiting_for_pool")
-                }
+                unregistered = await self._unregistered_workers() if are_missing else set()
                 first_seen = {name: first_seen.get(name, time.monotonic()) for name in unregistered}
-                if first_seen and time.monotonic() - min(first_seen.values()) > CONNECT_WARNING_DELAY:
-                    messages.add(
-                        f"workers are running but cannot reach the scheduler at {self.scheduler_address}: "
-                        "check firewalls and network policies"
-                    )
-                for reason in sorted(messages - logged):
-                    logger.warning("%s", reason)
-                logged |= messages
+            # The fleet does not know the scheduler's address.
+            if first_seen and time.monotonic() - min(first_seen.values()) > CONNECT_WARNING_DELAY:
+                messages["unregistered"] = (
+                    f"workers are running but cannot reach the scheduler at {self.scheduler_address}: "
+                    "check firewalls and network policies"
+                )
+            for key, message in messages.items():
+                if key not in logged:
+                    self._warn(message)
+            logged = logged | messages.keys() if are_missing else set(messages)
 
-    def _update_pool_queues(self, groups: Mapping[str, GroupStatus]) -> list[str]:
-        """Updates `_pool_queues`, and returns the reason for each group whose workers wait for a pool."""
-        reasons = []
-        for group, workers in self._groups.items():
-            if workers.pool:
-                queue = self._pool_queues.setdefault(group, PoolQueue(workers.pool.timeout))
-                queue.update(groups.get(group))
-                if queue.reason is not None:
-                    reasons.append(queue.reason)
-        return reasons
+    async def _unregistered_workers(self) -> set[str]:
+        return {
+            executor["id"]
+            for executor in await self._fleet.executors()
+            if executor["class"] == "running" and not executor["registered"] and not executor.get("waiting_for_pool")
+        }
+
+    def _scaling_status(self) -> str:
+        """Adds the fleet's verdict to the table of the notebook widget."""
+        table = str(super()._scaling_status())
+        if self._status is None or self.status != Status.running:
+            return table
+        lines = describe(self._status["verdict"], self._status["now"]).splitlines()
+        row = f'<tr><td style="text-align: left;">Fleet: {"<br>".join(map(html.escape, lines))}</td></tr>'
+        return table.replace("</table>", f"{row}</table>")
 
     async def _wait_until_connected(self, n: int, timeout: float | None) -> None:
         deadline = None if timeout is None else time.monotonic() + timeout
@@ -145,6 +172,26 @@ class PendingWorkers(WorkerLifecycle):
             if failure_check.done():
                 failure_check.result()
             await done
+        except WorkerStartTimeoutError as error:
+            if hasattr(error, "add_note") and (status := await self._fleet_status()):
+                error.add_note(f"The fleet is {self._describe(status['verdict'], status['now'])}")
+            raise
         finally:
             done.cancel()
             failure_check.cancel()
+
+
+def _warnings(status: FleetStatus, are_workers_missing: bool) -> dict[str, str]:
+    """Returns a message for each condition that requires action, or that explains missing workers.
+
+    The keys ignore numbers, so that a changed count or time does not repeat a warning.
+    """
+    verdict, messages = status["verdict"], {}
+    for condition in verdict["conditions"]:
+        is_notable = condition["action"] == "advised" or bool(condition["details"])
+        if condition["action"] == "required" or (are_workers_missing and is_notable):
+            key = re.sub(r"\d+", "", " ".join([condition["reason"], *condition["details"]]))
+            subject = "the fleet" if condition["group"] is None else f"group {condition['group']!r}"
+            prefix = "workers are pending in" if are_workers_missing else "there is a problem in"
+            messages[f"{subject} {key}"] = f"{prefix} {subject}: {describe_condition(condition, status['now'])}"
+    return messages

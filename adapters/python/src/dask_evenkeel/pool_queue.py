@@ -15,7 +15,6 @@ class PoolQueue:
         #: Why the group's first pending worker waits, or None if no worker does.
         self.reason: str | None = None
         self._waiting_since = 0.0
-        self._is_permanent = False
 
     def update(self, status: GroupStatus | None) -> None:
         """Records the group's status. None means that no worker waits."""
@@ -25,10 +24,9 @@ class PoolQueue:
         if self.reason is None or status["ready"]:
             self._waiting_since = time.monotonic()
         self.reason = wait["message"]
-        self._is_permanent = "blocked" in status and status["blocked"]["permanent"]
 
     def failure(self) -> str | None:
-        """Returns an error message if the group has waited too long for its first worker, or if waiting cannot help."""
+        """Returns an error message if the group has waited too long for its first worker."""
         if self.reason is not None and self._timeout is not None and time.monotonic() - self._waiting_since >= self._timeout:
             return f"the pool provided no worker within {self._timeout:g} s: {self.reason}"
-        return self.reason if self._is_permanent else None
+        return None

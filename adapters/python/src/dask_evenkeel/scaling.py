@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import datetime
 import math
 from collections import Counter
 from collections.abc import Iterable
@@ -18,7 +17,7 @@ from distributed.system import MEMORY_LIMIT
 from distributed.utils import NoOpAwaitable
 
 from dask_evenkeel.adaptive import OPTIONS, EvenkeelAdaptive, for_fleet
-from dask_evenkeel.base import GROUP, logger
+from dask_evenkeel.base import GROUP
 from dask_evenkeel.demand import Demand
 from dask_evenkeel.fleet import Executor, FleetError
 from dask_evenkeel.lifecycle import AWAITED
@@ -152,8 +151,7 @@ class Scaling(Demand):
             f"{self._capacity}; use adapt(maximum={n}) to allow more"
         )
         self._capacity = None
-        self._cluster_manager_logs.append((datetime.datetime.now(), message))
-        logger.warning("%s", message)
+        self._warn(message)
 
     #: The released name of `warn_if_over_capacity`.
     wants = warn_if_over_capacity
@@ -233,7 +231,6 @@ class Scaling(Demand):
         async with self._lock:
             await self._fleet.remove_group(name)
             del self._groups[name], self._targets[name], self._group_keys[name]
-            self._failing.pop(name, None)
 
     def wanted_elsewhere(self) -> int:
         """Returns the sum of the targets of all groups except the default group."""

@@ -35,6 +35,8 @@ LAST_ATTEMPT_TIMEOUT, TERMINATION_TIMEOUT = 12.0, 2.0
 
 #: Seconds for which a direct `scatter` counts as waiting after its last poll for workers, which covers the start of its upload.
 DIRECT_SCATTER_WINDOW = 5.0
+#: Seconds for which the registration of a nanny plugin waits for workers that are starting.
+STARTING_WORKERS_TIMEOUT = 10.0
 
 
 class Termination(NamedTuple):
@@ -91,6 +93,8 @@ class EvenkeelScheduler(Scheduler):
         self.on_restart: Callable[[WorkerState], None] = lambda worker: None
         self._nanny_plugin_names: set[str] = set()
         self._starting_workers = 0
+        #: How many plugins have required a restart of the workers.
+        self._plugin_restarts = 0
         self._has_warned_of_private_files = False
         #: The reason why the scheduler closed.
         self.reason = ""
@@ -158,8 +162,12 @@ class EvenkeelScheduler(Scheduler):
         needs_worker = self.has_waiting_scatter or any(worker.has_what for worker in self.workers.values())
         return max(super().adaptive_target(*args, **options), int(needs_worker))
 
-    async def _start_worker(self, comm: Comm) -> None:
-        """Sends the nanny plugins to a starting worker, which closes the connection once it has registered."""
+    async def _start_worker(self, comm: Comm, worker: str) -> None:
+        """Sends the nanny plugins to a starting worker, which closes the connection once it has registered.
+
+        A worker that was too slow for a plugin's restart is restarted afterwards.
+        """
+        restarts = self._plugin_restarts
         self._starting_workers += 1
         try:
             with suppress(CommClosedError):
@@ -167,6 +175,8 @@ class EvenkeelScheduler(Scheduler):
                 await comm.read()
         finally:
             self._starting_workers -= 1
+        if restarts != self._plugin_restarts and worker in self.aliases and worker not in self.restarting:
+            await self.restart_workers([self.aliases[worker]], on_error="return", stimulus_id=f"late-{worker}-{time()}")
 
     def _on_private_files(self, *, names: list[str], worker: str) -> None:
         """Warns once that a hired worker has written files where the program will not find them."""
@@ -180,10 +190,11 @@ class EvenkeelScheduler(Scheduler):
 
     async def register_nanny_plugin(self, comm: None, plugin: bytes, name: str, idempotent: bool = False) -> Any:
         """Registers a nanny plugin as a worker plugin, and restarts the workers if the plugin requires it."""
-        nanny_plugin = loads(plugin)
-        while self._starting_workers:
+        nanny_plugin, deadline = loads(plugin), time() + STARTING_WORKERS_TIMEOUT
+        while self._starting_workers and time() < deadline:
             await asyncio.sleep(0.02)
         self._nanny_plugin_names.add(name)
+        self._plugin_restarts += bool(nanny_plugin.restart)
         responses = await self.register_worker_plugin(comm, dumps(as_worker_plugin(nanny_plugin)), name, idempotent=idempotent)
         if nanny_plugin.restart and responses and all(response["status"] == "OK" for response in responses.values()):
             await self.restart_workers(on_error="return", stimulus_id=f"plugin-{name}-{time()}")

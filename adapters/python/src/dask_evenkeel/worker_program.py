@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import atexit
 import base64
+import errno
 import faulthandler
 import functools
 import gc
@@ -54,6 +55,15 @@ try:
 except ProcessLookupError:
     pass
 """
+
+
+def working_directory() -> str:
+    """Like `os.getcwd`, whose error does not name a directory that was deleted."""
+    try:
+        return os.getcwd()
+    except FileNotFoundError:
+        path = os.readlink("/proc/self/cwd").removesuffix(" (deleted)")
+        raise FileNotFoundError(errno.ENOENT, "the working directory was deleted", path) from None
 
 
 def import_dask() -> None:
@@ -173,7 +183,7 @@ class Program:
     def __init__(self, kind: Kind, enforces_memory: bool) -> None:
         self.kind, self.enforces_memory = kind, enforces_memory
         self.has_restarted = bool(os.environ.pop(RESTARTED_VARIABLE, None))
-        self.directory = os.getcwd()
+        self.directory = working_directory()
         #: The variables for a restart. Nanny plugins add to them through `Worker.env`.
         self.env = dict(os.environ)
         self.restarts = self.has_closed = False
@@ -238,9 +248,9 @@ class Program:
             monitor_memory(worker.memory_manager.memory_limit)
         if self.private_files is not None:
             worker.periodic_callbacks[PRIVATE_FILES_OP] = PeriodicCallback(lambda: self.report_private_files(worker), 500)
-        # While this connection is open, the scheduler accepts no nanny plugin that the worker would miss.
+        # While this connection is open, the scheduler delays nanny plugins that the worker would miss.
         comm = await connect(worker.scheduler.address, timeout=worker.death_timeout, **worker.connection_args)
-        await comm.write({"op": START_OP, "reply": False})
+        await comm.write({"op": START_OP, "worker": worker.name, "reply": False})
         plugins, start_preloads = await comm.read(), worker.preloads.start
 
         async def start_plugins_and_preloads() -> None:
