@@ -17,3 +17,4 @@ pub use evenkeel_runtime::status::{
     Blocked, BlockedReason, FailingOperation, FallbackView, FleetStatus, GroupView, PoolWait,
     ProblemView, ReasonView, SpentView, UnmetView,
 };
+pub use evenkeel_runtime::verdict::{ConditionView, FailureView, VerdictView, WaitKind};

@@ -333,6 +333,7 @@ impl Controller {
         let roll = &self.config.group(group).roll;
         let is_rolling_out = |state: &GroupState| state.is_rolling_out(roll, status.rolling);
         status.counting == status.target
+            && (status.rolling == 0 || !self.config.counts_rollouts_as_unconverged())
             && (tally.unavailable == 0 || !state.is_some_and(is_rolling_out))
             && tally.healthy == tally.counting
             && self.config.policy(group).has_converged(status)

@@ -2,7 +2,7 @@
 
 use crate::{
     Span, ends,
-    output::{Action, Cause, Notice, Why},
+    output::{Action, Cause, Cut, CutBy, Notice, Why},
     plan::Finding,
 };
 use std::fmt;
@@ -32,22 +32,22 @@ impl fmt::Display for Notice {
                 cause,
                 evidence,
             } => {
-                // A failed program prints its error last, so keep the end of its output. For other
-                // messages, keep the start.
-                let truncate = match cause {
-                    Cause::AppFailed { .. } => end,
-                    _ => truncate_end,
-                };
                 let meaning = || match cause {
                     Cause::StartFailed { .. } => {
                         ends::of(cause, evidence).filter(|row| !row.is_plain())
                     }
                     _ => None,
                 };
-                let detail = evidence.message.as_deref();
-                let detail = detail.or_else(|| Some(meaning()?.explanation));
-                let detail = detail.map(|text| format!(": {}", truncate(text)));
-                format!("lost {executor}: {cause}{}", detail.unwrap_or_default())
+                let detail = match &evidence.message {
+                    Some(output) if quotes_output(cause) => Some(end(output)),
+                    Some(message) => Some(truncate_end(message)),
+                    None => meaning().map(|row| truncate_end(row.explanation)),
+                };
+                let detail = detail.map_or(String::new(), |text| format!(": {text}"));
+                let cut = evidence
+                    .cut
+                    .map_or(String::new(), |cut| format!(" ({cut})"));
+                format!("lost {executor}: {cause}{cut}{detail}")
             }
             Self::Raised(found) => format!("finding: {found}"),
             Self::Cleared(found) => format!("resolved: {found}"),
@@ -76,6 +76,46 @@ impl fmt::Display for Cause {
             | Self::Unhealthy { reason } => format!("{}, {reason}", self.name()),
             other => other.name().to_owned(),
         })
+    }
+}
+
+impl fmt::Display for Cut {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let after = span(self.after);
+        match self.deadline {
+            CutBy::DrainTimeout => write!(f, "its task was cut by drain_timeout after {after}"),
+            CutBy::BusyTimeout => write!(f, "its task was cut by busy_timeout after {after}"),
+            CutBy::Disruption => write!(f, "its task was cut by a disruption after {after}"),
+            CutBy::GracePeriod => write!(
+                f,
+                "killed at the end of its grace period of {after}, which cut any task that it had"
+            ),
+        }
+    }
+}
+
+/// Returns whether the message of an end with this cause is the executor's output. A program prints
+/// its error last, whereas the cluster's own messages begin with what matters.
+pub fn quotes_output(cause: &Cause) -> bool {
+    match cause {
+        Cause::StartFailed { reason } => &**reason == "exited",
+        Cause::CreateRejected { .. }
+        | Cause::Evicted
+        | Cause::Preempted
+        | Cause::NodeLost
+        | Cause::StartTimeout => false,
+        _ => true,
+    }
+}
+
+/// Shortens the message of an end with this cause to about `max` characters, and keeps its lines.
+pub fn excerpt(cause: &Cause, message: &str, max: usize) -> String {
+    let message = message.trim_end();
+    let mut offsets = message.char_indices().map(|(offset, _)| offset);
+    match quotes_output(cause) {
+        _ if message.chars().count() <= max + 1 => message.to_owned(),
+        true => format!("…{}", &message[offsets.nth_back(max - 1).unwrap_or(0)..]),
+        false => format!("{}…", &message[..offsets.nth(max).unwrap_or(0)]),
     }
 }
 

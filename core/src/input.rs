@@ -188,6 +188,26 @@ pub struct Checkpoint {
     /// The executors that were released or killed, and are not gone yet (SHRINK-2).
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub removals: BTreeMap<ExecutorId, Removal>,
+    /// The failure that explains the halt, followed by the last one of each group in backoff.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub causes: Vec<LastFailure>,
+}
+
+/// The most recent failure of a group.
+#[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct LastFailure {
+    /// The executor's group.
+    pub group: Group,
+    /// The executor that failed.
+    pub executor: ExecutorId,
+    /// Why it ended.
+    pub cause: Cause,
+    /// The end of its output, or the cluster's message.
+    pub message: Option<Name>,
+    /// When it failed, unless that was under an earlier incarnation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub at: Option<Time>,
 }
 
 /// How an executor is to be removed (SHRINK-2). A kill takes precedence over a release.
@@ -225,6 +245,8 @@ impl Checkpoint {
             (group.lacks, group.rests) = (0, 0);
         }
         memory.counted = None;
+        // The Lease may hold only the ends of their messages.
+        memory.causes.clear();
         memory
     }
 }
@@ -251,6 +273,9 @@ impl Hash for Checkpoint {
         }
         if self.suspended || !self.removals.is_empty() {
             (self.suspended, &self.removals).hash(state);
+        }
+        if !self.causes.is_empty() {
+            self.causes.hash(state);
         }
     }
 }

@@ -58,6 +58,8 @@ pub mod service;
 mod snapshot;
 mod types;
 mod validate;
+#[doc(hidden)]
+pub mod verdict;
 pub mod work;
 
 pub use config::Config;

@@ -3,7 +3,7 @@
 use crate::{
     input::{Checkpoint, Phase},
     plan::{Finding, Status},
-    types::{ActionId, ExecutorId, Group, Name, RequestId, Revision, Time, Uid},
+    types::{ActionId, ExecutorId, Group, Name, RequestId, Revision, Span, Time, Uid},
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -325,6 +325,34 @@ pub struct Evidence {
     pub disruption: Option<Name>,
     /// The main container's exit code.
     pub exit_code: Option<i32>,
+    /// Present if a deadline ended the executor while it may have had a task.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cut: Option<Cut>,
+}
+
+/// The deadline that has cut an executor's task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Cut {
+    /// Which deadline it was.
+    pub deadline: CutBy,
+    /// How long the deadline allowed the task to continue.
+    pub after: Span,
+}
+
+/// A deadline that can cut a task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum CutBy {
+    /// The drain reached `drain_timeout`.
+    DrainTimeout,
+    /// The drain reached `busy_timeout`.
+    BusyTimeout,
+    /// The drain reached the time that was announced for a disruption.
+    Disruption,
+    /// The executor was still running at the end of its grace period, and got SIGKILL.
+    GracePeriod,
 }
 
 /// The rule that caused a decision.

@@ -1,6 +1,9 @@
 //! The result of a reconciliation: decisions, notices, the status, and when to reconcile again.
 
-pub use crate::reasons::{Reason, Unmet};
+pub use crate::{
+    reasons::{Reason, Unmet},
+    verdict::{Assessment, Attention, State},
+};
 
 use crate::{
     input::Failure,
@@ -97,6 +100,9 @@ pub struct Status {
     /// The current problems that are not findings. The controller leaves this empty.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub problems: BTreeSet<Problem>,
+    /// The fleet's state, and whether a person has to act. The controller leaves this unknown.
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    pub assessment: Assessment,
 }
 
 impl Status {

@@ -348,7 +348,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
     /// Write a flight record for `evenkeel replay`; an existing record is renamed, e.g.
-    /// flight.jsonl to flight.before.jsonl
+    /// flight.jsonl to flight.before.jsonl, and the record of a crash is never overwritten
     #[arg(long, value_name = "FILE", value_parser = regular_path_parser("standard output already carries the events; specify a file"))]
     pub record: Option<PathBuf>,
     /// Print which executors would be created, kept, replaced or released, and why, without

@@ -21,6 +21,7 @@ mod runtime;
 mod show;
 mod streams;
 mod validate;
+mod verdict;
 mod wait;
 
 use args::{Cli, Command};

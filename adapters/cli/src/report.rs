@@ -31,11 +31,15 @@ pub fn report(args: &ReportArgs) -> Result<Exit, CliError> {
 }
 
 fn summary(page: &Page) -> String {
-    let halt = page.halt.map_or("", |halt| match halt.until {
-        None => "the fleet halted; ",
-        Some(_) => "the fleet halted and was resumed; ",
+    let state = page.status.as_ref();
+    let state = state.map_or(String::new(), |it| {
+        format!("the fleet was {}; ", it.headline)
     });
-    format!("{halt}{}", page.verdict.says)
+    let halt = match page.halt.and_then(|halt| halt.until) {
+        Some(_) => "it had halted and was resumed; ",
+        None => "",
+    };
+    format!("{state}{halt}{}", page.verdict.says)
 }
 
 /// Prints the report to standard output, and the summary to standard error.

@@ -5,17 +5,21 @@ use super::{
     spool::{Overflow, Spool},
 };
 use evenkeel_runtime::Sink;
+use serde_json::Value;
 #[cfg(unix)]
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::{
     fs::{self, File, Metadata, OpenOptions, TryLockError},
-    io,
+    io::{self, Read, Seek, SeekFrom},
     path::{Path, PathBuf},
 };
 
 /// How much of the record may wait for a slow disk or reader. Beyond that, recording stops, because
 /// a record with a gap cannot be replayed.
 const MAX_UNWRITTEN_BYTES: usize = 64 << 20;
+
+/// How much of a record's end is searched for its last step.
+const TAIL_BYTES: u64 = 1 << 20;
 
 /// An open flight record. Dropping it waits until the record is written.
 pub(super) struct RecordFile {
@@ -72,7 +76,8 @@ fn open(path: &Path, options: &Options) -> Result<File, String> {
         return Err(path_error(reason.to_owned()));
     }
     if has_content {
-        let backup = backup_path(path);
+        let backup = with_infix(path, "before");
+        keep_if_crashed(&backup, options).map_err(path_error)?;
         let name = backup.display();
         fs::rename(path, &backup).map_err(|error| {
             path_error(format!(
@@ -103,10 +108,39 @@ fn is_locked(file: &File) -> bool {
     matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock))
 }
 
-/// Returns the backup path of a record: `flight.before.jsonl` for `flight.jsonl`.
-fn backup_path(path: &Path) -> PathBuf {
+/// Moves an earlier backup to the first free name such as `flight.before.1.jsonl`, unless its run has
+/// ended with a complete shutdown.
+fn keep_if_crashed(backup: &Path, options: &Options) -> Result<(), String> {
+    if !backup.is_file() || has_finished(backup).unwrap_or(false) {
+        return Ok(());
+    }
+    let mut paths = (1u64..).map(|number| with_infix(backup, &number.to_string()));
+    let free = paths.find(|path| path.symlink_metadata().is_err());
+    let (free, name) = (free.unwrap_or_default(), backup.display());
+    fs::rename(backup, &free).map_err(|error| format!("cannot rename {name}: {error}"))?;
+    let free = free.display();
+    options.info(&format!("kept the record of an earlier crash as {free}"));
+    Ok(())
+}
+
+/// Returns whether a record's last step has the output `Finished`.
+fn has_finished(path: &Path) -> io::Result<bool> {
+    let (mut file, mut tail) = (File::open(path)?, Vec::new());
+    let start = file.metadata()?.len().saturating_sub(TAIL_BYTES);
+    file.seek(SeekFrom::Start(start))?;
+    file.read_to_end(&mut tail)?;
+    let lines = tail.split(|byte| *byte == b'\n').rev();
+    let mut lines = lines.filter_map(|line| serde_json::from_slice::<Value>(line).ok());
+    let outputs = lines.find_map(|mut line| Some(line.get_mut("outputs")?.take()));
+    let outputs = outputs.as_ref().and_then(Value::as_array);
+    Ok(outputs.is_some_and(|outputs| outputs.iter().any(|it| it == "Finished")))
+}
+
+/// Returns a path such as `flight.before.jsonl` for `flight.jsonl`.
+fn with_infix(path: &Path, infix: &str) -> PathBuf {
     let mut name = path.file_stem().unwrap_or_default().to_owned();
-    name.push(".before");
+    name.push(".");
+    name.push(infix);
     if let Some(extension) = path.extension() {
         name.push(".");
         name.push(extension);

@@ -5,7 +5,7 @@ use evenkeel_core::{
     ActionId, Span, Status,
     observed::Outcome,
     output::{Action, Notice},
-    plan::Finding,
+    plan::{Assessment, Finding},
 };
 use evenkeel_runtime::Event;
 use serde::Serialize;
@@ -74,7 +74,7 @@ impl Tally {
 
     /// Records the latest status, received at `now`.
     pub fn record_status(&mut self, status: &Status, now: Span) {
-        self.so_far.at_target = status.at_target;
+        (self.so_far.verdict, self.so_far.at_target) = (status.assessment, status.at_target);
         self.totals.update(status);
         self.is_standby = self.totals.standby_groups > 0;
         // A fleet that is shutting down is also at its target of zero, which must not clear
@@ -112,6 +112,8 @@ pub fn seconds(span: Span) -> f64 {
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[serde(tag = "type", rename = "summary")]
 pub struct Summary {
+    /// The fleet's state when the shutdown began, and whether a person had to act.
+    pub verdict: Assessment,
     /// Whether the fleet was at its target when the shutdown began.
     pub at_target: bool,
     /// Time until the fleet first reached its target, or `None` if it never did.

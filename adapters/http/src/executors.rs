@@ -2,14 +2,16 @@
 
 use super::{
     Api,
+    effect::{EffectResult, carry_out},
     executor_ref::{PathParam, id, issued_id},
-    problem::{StatusResult, no_content, once_saved},
+    problem::{StatusResult, no_content},
 };
 use axum::{
     Json,
     extract::{State, rejection::JsonRejection},
     http::StatusCode,
 };
+use evenkeel_core::{input::Removal, verdict::Request};
 use evenkeel_runtime::{Disruption, HireReport, Internals};
 use serde::Deserialize;
 use std::{collections::BTreeMap, time::Duration};
@@ -53,15 +55,21 @@ pub(super) async fn drained(State(api): State<Api>, path: PathParam) -> StatusRe
 }
 
 /// Drain and then delete an executor, without changing its group's target
-#[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/release", params(("id" = String, Path,)), responses((status = 204))))]
-pub(super) async fn release(State(api): State<Api>, path: PathParam) -> StatusResult {
-    once_saved(&api, api.handle.release([issued_id(&api, path).await?])).await
+#[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/release", params(("id" = String, Path,)),
+    responses((status = 204, headers(("Evenkeel-Effect" = String, description = "What will happen"))))))]
+pub(super) async fn release(State(api): State<Api>, path: PathParam) -> EffectResult {
+    let id = issued_id(&api, path).await?;
+    let request = Request::Remove(id, Removal::Release);
+    carry_out(&api, request, || api.handle.release([id])).await
 }
 
-/// Delete an executor immediately, without changing its group's target
-#[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/kill", params(("id" = String, Path,)), responses((status = 204))))]
-pub(super) async fn kill(State(api): State<Api>, path: PathParam) -> StatusResult {
-    once_saved(&api, api.handle.kill([issued_id(&api, path).await?])).await
+/// Delete an executor without a drain, without changing its group's target
+#[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/executors/{id}/kill", params(("id" = String, Path,)),
+    responses((status = 204, headers(("Evenkeel-Effect" = String, description = "What will happen"))))))]
+pub(super) async fn kill(State(api): State<Api>, path: PathParam) -> EffectResult {
+    let id = issued_id(&api, path).await?;
+    let request = Request::Remove(id, Removal::Kill);
+    carry_out(&api, request, || api.handle.kill([id])).await
 }
 
 /// Why the engine considers an executor failed, and when to kill it.

@@ -2,7 +2,8 @@
 
 use super::{
     Api,
-    problem::{Problem, StatusResult, no_content, once_saved},
+    effect::{EffectResult, carry_out},
+    problem::Problem,
 };
 use axum::{
     Json,
@@ -10,7 +11,7 @@ use axum::{
     http::{StatusCode, header},
     response::IntoResponse,
 };
-use evenkeel_core::input::Shutdown;
+use evenkeel_core::{input::Shutdown, verdict::Request};
 use evenkeel_runtime::status::FleetStatus;
 use serde::Deserialize;
 
@@ -33,19 +34,27 @@ pub(super) struct Suspend {
 
 /// Suspend the fleet, which releases all executors, or end the suspension
 #[cfg_attr(feature = "openapi", utoipa::path(put, path = "/v1/fleet/suspension", request_body = Suspend,
-    responses((status = 204), (status = 410, body = Problem, description = "The fleet has shut down"))))]
+    responses((status = 204, headers(("Evenkeel-Effect" = String, description = "What will happen"))),
+        (status = 409, body = Problem, description = "The request can have no effect"),
+        (status = 410, body = Problem, description = "The fleet has shut down"))))]
 pub(super) async fn suspend(
     State(api): State<Api>,
     request: Result<Json<Suspend>, JsonRejection>,
-) -> StatusResult {
-    once_saved(&api, api.handle.suspend(request?.0.suspended)).await
+) -> EffectResult {
+    let suspended = request?.0.suspended;
+    carry_out(&api, Request::Suspend(suspended), || {
+        api.handle.suspend(suspended)
+    })
+    .await
 }
 
-/// Resume creating executors after too many failures have halted the fleet
+/// End a halt and all backoffs, so that the fleet tries again at once
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/fleet/resume",
-    responses((status = 204), (status = 410, body = Problem, description = "The fleet has shut down"))))]
-pub(super) async fn resume(State(api): State<Api>) -> StatusResult {
-    once_saved(&api, api.handle.resume()).await
+    responses((status = 204, headers(("Evenkeel-Effect" = String, description = "What will happen"))),
+        (status = 409, body = Problem, description = "The request can have no effect"),
+        (status = 410, body = Problem, description = "The fleet has shut down"))))]
+pub(super) async fn resume(State(api): State<Api>) -> EffectResult {
+    carry_out(&api, Request::Resume, || api.handle.resume()).await
 }
 
 /// The shutdown policy for the executors.
@@ -71,16 +80,19 @@ pub(super) struct End {
 
 /// Shut down the fleet
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/fleet/shutdown", request_body = End,
-    responses((status = 204), (status = 410, body = Problem, description = "The fleet has shut down"))))]
+    responses((status = 204, headers(("Evenkeel-Effect" = String, description = "What will happen"))),
+        (status = 409, body = Problem, description = "The request can have no effect"),
+        (status = 410, body = Problem, description = "The fleet has shut down"))))]
 pub(super) async fn shutdown(
     State(api): State<Api>,
     request: Result<Json<End>, JsonRejection>,
-) -> StatusResult {
-    no_content(api.handle.shutdown(match request?.0.executors {
+) -> EffectResult {
+    let mode = match request?.0.executors {
         How::Delete => Shutdown::Delete,
         How::Drain => Shutdown::Drain,
         How::Leave => Shutdown::Leave,
-    }))
+    };
+    carry_out(&api, Request::Shutdown(mode), || api.handle.shutdown(mode)).await
 }
 
 /// Readiness probe: succeeds if this process is the active controller. Fails on a standby that

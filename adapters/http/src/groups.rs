@@ -3,15 +3,20 @@
 
 use super::{
     Api,
+    effect::{EffectResult, carry_out},
     executor_ref::{ExecutorRef, PathParam, ids},
-    problem::{Problem, StatusResult, once_saved},
+    problem::Problem,
 };
 use axum::{
     Json,
     extract::{State, rejection::JsonRejection},
     http::StatusCode,
 };
-use evenkeel_core::{Group, input::DesiredChange};
+use evenkeel_core::{
+    Group,
+    input::{DesiredChange, Removal},
+    verdict::Request,
+};
 use evenkeel_file as file;
 use evenkeel_file::running::{FleetContext, parse_group};
 use evenkeel_runtime::{AddError, Internals, kill_requests};
@@ -36,7 +41,7 @@ pub(super) struct Scale {
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     #[serde(default)]
     release: Vec<ExecutorRef>,
-    /// Executors to delete immediately.
+    /// Executors to delete without a drain.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
     #[serde(default)]
     kill: Vec<ExecutorRef>,
@@ -48,12 +53,14 @@ fn unprocessable(reason: impl Into<String>) -> Problem {
 
 /// Set a group's target, the executors to remove, or its full spec
 #[cfg_attr(feature = "openapi", utoipa::path(put, path = "/v1/groups/{group}", tag = "fleet", operation_id = "scale", request_body = Scale, params(("group" = String, Path,)),
-    responses((status = 204), (status = 404, body = Problem, description = "The group does not exist, and the request has no spec to create it from"))))]
+    responses((status = 204, headers(("Evenkeel-Effect" = String, description = "What will happen"))),
+        (status = 409, body = Problem, description = "The request can have no effect"),
+        (status = 404, body = Problem, description = "The group does not exist, and the request has no spec to create it from"))))]
 pub(super) async fn set(
     State(api): State<Api>,
     group: PathParam,
     body: Result<Json<Map<String, Value>>, JsonRejection>,
-) -> StatusResult {
+) -> EffectResult {
     let group = Group::from(group?.0);
     let Json(mut body) = body?;
     let take = |key: &str| Some((key.to_owned(), body.remove(key)?));
@@ -72,25 +79,34 @@ pub(super) async fn set(
         kill: kill_requests(ids(&api, kill)?),
         ..DesiredChange::default()
     };
+    let released = removals.release.iter().map(|id| (*id, Removal::Release));
+    let killed = removals.kill.keys().map(|id| (*id, Removal::Kill));
+    let request = Request::Group {
+        group: group.clone(),
+        target: body.get("target").and_then(Value::as_u64),
+        removals: released.chain(killed).collect(),
+        has_spec: !is_scale_only,
+    };
+    let fleet = Internals(&api.handle);
     if is_scale_only {
         let has_target = !body.is_empty();
         let target = parse(body)?.target;
         if has_target && target.is_none() {
             return Err(unprocessable("target: expected an integer, found null"));
         }
-        let result = Internals(&api.handle).scale_with_removals(group, target, removals);
-        return once_saved(&api, result).await;
+        let apply = || fleet.scale_with_removals(group, target, removals);
+        return carry_out(&api, request, apply).await;
     }
     let keys = Value::Object(body).to_string();
-    let (config, main_container, processes) = Internals(&api.handle).group_context();
+    let (config, main_container, processes) = fleet.group_context();
     let context = FleetContext {
         config: &config,
         main_container,
         processes,
     };
     let spec = parse_group(&keys, &group, context).map_err(unprocessable)?;
-    let result = Internals(&api.handle).set_group_with_removals(group, spec, removals);
-    once_saved(&api, result).await
+    let apply = || fleet.set_group_with_removals(group, spec, removals);
+    carry_out(&api, request, apply).await
 }
 
 impl From<AddError> for Problem {
@@ -104,14 +120,22 @@ impl From<AddError> for Problem {
 
 /// Remove a group from the fleet and release its executors
 #[cfg_attr(feature = "openapi", utoipa::path(delete, path = "/v1/groups/{group}", tag = "fleet", params(("group" = String, Path,)),
-    responses((status = 204), (status = 410, body = Problem, description = "The fleet has shut down"))))]
-pub(super) async fn remove(State(api): State<Api>, group: PathParam) -> StatusResult {
-    once_saved(&api, api.handle.remove_group(group?.0.as_str())).await
+    responses((status = 204, headers(("Evenkeel-Effect" = String, description = "What will happen"))),
+        (status = 409, body = Problem, description = "The request can have no effect"),
+        (status = 410, body = Problem, description = "The fleet has shut down"))))]
+pub(super) async fn remove(State(api): State<Api>, group: PathParam) -> EffectResult {
+    let group = Group::from(group?.0);
+    let request = Request::RemoveGroup(group.clone());
+    carry_out(&api, request, || api.handle.remove_group(group)).await
 }
 
 /// Replace all executors of a group in a rollout
 #[cfg_attr(feature = "openapi", utoipa::path(post, path = "/v1/groups/{group}/roll", tag = "fleet", params(("group" = String, Path,)),
-    responses((status = 204), (status = 404, body = Problem, description = "The group does not exist"))))]
-pub(super) async fn roll(State(api): State<Api>, group: PathParam) -> StatusResult {
-    once_saved(&api, api.handle.roll(group?.0.as_str())).await
+    responses((status = 204, headers(("Evenkeel-Effect" = String, description = "What will happen"))),
+        (status = 409, body = Problem, description = "The request can have no effect"),
+        (status = 404, body = Problem, description = "The group does not exist"))))]
+pub(super) async fn roll(State(api): State<Api>, group: PathParam) -> EffectResult {
+    let group = Group::from(group?.0);
+    let request = Request::Roll(group.clone());
+    carry_out(&api, request, || api.handle.roll(group)).await
 }

@@ -6,6 +6,7 @@ mod auth;
 pub mod connections;
 mod dashboard;
 mod document;
+mod effect;
 mod executor_ref;
 mod executors;
 mod fleet;
@@ -336,8 +337,7 @@ impl Server {
     /// Shows a problem with the server's configuration, given as its message and its remedy, in the
     /// fleet's status and metrics. `None` clears the problem of that name.
     pub fn set_problem(&self, name: &'static str, problem: Option<(&str, &str)>) {
-        let fleet = self.api.handle.fleet();
-        self.api.problems.set(fleet, name, problem);
+        self.api.problems.set(&self.api.handle, name, problem);
     }
 
     /// Returns the state and usage of the fleet's pools.
@@ -354,7 +354,14 @@ impl Server {
 
     /// Shuts down the server. Waits up to one second for clients to receive the remaining notices.
     pub async fn close(mut self) {
-        self.api.notices.close();
+        let Api {
+            handle, notices, ..
+        } = &self.api;
+        if let Some(verdict) = evenkeel_runtime::Internals(handle).last_verdict() {
+            let notice = serde_json::json!({"notice": "stopped", "verdict": verdict});
+            notices.push(notice, handle.now());
+        }
+        notices.close();
         self.stop.send_replace(true);
         let all = async { while self.tasks.join_next().await.is_some() {} };
         let _ = tokio::time::timeout(SHUTDOWN_GRACE, all).await;

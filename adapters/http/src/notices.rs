@@ -98,7 +98,7 @@ impl NoticeBuffer {
         at: Time,
         number: impl Fn(ExecutorId) -> Option<u32>,
     ) {
-        let mut notice = match event {
+        let notice = match event {
             Event::Notice(notice) => to_json::numbered_notice(notice, number),
             Event::Trouble(warning) => {
                 let mut notice = to_json::warning(warning);
@@ -107,6 +107,10 @@ impl NoticeBuffer {
             }
             _ => return,
         };
+        self.push(notice, at);
+    }
+
+    pub(super) fn push(&self, mut notice: Value, at: Time) {
         notice["at"] = at.0.into();
         let mut recent = lock(&self.recent);
         let number = recent.push(notice, self.max_count, MAX_BUFFER_BYTES);
@@ -243,8 +247,9 @@ impl Subscriber {
 
 /// Stream notices about the executors as server-sent events
 ///
-/// The event name is `started`, `drain`, `refuse`, `lost`, `raised`, `cleared`, `backoff`, `halted`
-/// or `trouble`. The data is a JSON object with the time in `at` (milliseconds since the controller
+/// The event name is `started`, `drain`, `refuse`, `lost`, `raised`, `cleared`, `backoff`, `halted`,
+/// `trouble` or `stopped`, which is the last one and has the fleet's final `verdict`.
+/// The data is a JSON object with the time in `at` (milliseconds since the controller
 /// started), and the executor's id and number in `executor` and `number`. To resume, reconnect with
 /// the `Last-Event-ID` header; 0 replays all retained notices (the last 10,000). If some of the
 /// requested notices are no longer available, the stream starts with a `missed` event: use

@@ -57,16 +57,6 @@ pub(super) fn no_content(result: Result<(), impl Into<Problem>>) -> StatusResult
     }
 }
 
-/// Like [`no_content`], but responds only once the change would survive a crash of this driver.
-pub(super) async fn once_saved(
-    api: &super::Api,
-    result: Result<(), impl Into<Problem>>,
-) -> StatusResult {
-    let status = no_content(result)?;
-    api.handle.flush_targets().await;
-    Ok(status)
-}
-
 impl IntoResponse for Problem {
     fn into_response(self) -> Response {
         let status = StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);

@@ -137,8 +137,7 @@ impl Users {
                 let remedy = "Check the API server, and that the driver may create tokenreviews \
                               and get the users' serviceaccounts";
                 let problem = message.as_deref().map(|message| (message, remedy));
-                api.problems
-                    .set(api.handle.fleet(), "token_review", problem);
+                api.problems.set(&api.handle, "token_review", problem);
             }
         }
     }

@@ -6,7 +6,12 @@ use super::{
     status::{INVALID_SPEC, READY, STALLED},
     workload::deployment_path,
 };
-use evenkeel_core::{ExecutorId, observed::PodView, operator::TAKES_TASKS};
+use evenkeel_core::{
+    ExecutorId,
+    observed::PodView,
+    operator::TAKES_TASKS,
+    plan::{Assessment, Attention, State},
+};
 use evenkeel_kube::{
     KubeCluster,
     shared::objects::{ObjectError, Objects},
@@ -80,6 +85,11 @@ impl FleetClient {
             ),
             _ => return Ok(fleet),
         };
+        let implied = match problem {
+            "invalid_spec" => Assessment::new(State::Degraded, Attention::Required),
+            _ => Assessment::new(State::Waiting, Attention::Advised),
+        };
+        fleet.verdict.add(implied, [problem, message, remedy]);
         fleet.at_target = false;
         fleet
             .problems

@@ -299,12 +299,9 @@ impl Status {
         error: Option<&str>,
         now: &str,
     ) -> Self {
-        let groups = observation
-            .iter_mut()
-            .flat_map(|it| it.fleet.groups.values_mut());
-        groups
-            .flat_map(|group| &mut group.reasons)
-            .for_each(for_fleet);
+        if let Some(observation) = &mut observation {
+            for_fleet(&mut observation.fleet);
+        }
         let mut next = Self {
             observed_generation: generation,
             selector: scale_selector(name),
@@ -399,7 +396,8 @@ impl Status {
     }
 }
 
-/// Returns the phase of a running fleet, with a reason and a message.
+/// Returns the phase of a running fleet, with a reason and a message. A Fleet is Ready once its release
+/// serves, as a Deployment is. Otherwise, the verdict gives the reason.
 fn assess(observation: &Observation, was_ready: bool) -> (Phase, String, String) {
     let fleet = &observation.fleet;
     let Some(group) = fleet.groups.get(GROUP) else {
@@ -429,37 +427,45 @@ fn assess(observation: &Observation, was_ready: bool) -> (Phase, String, String)
         }
         return (Phase::Ready, "Available".to_owned(), message);
     }
-    let reasons = &group.reasons;
-    let stalled = |reason| matches!(reason, Reason::RolloutStalled | Reason::Halted);
-    let main = reasons.iter().find(|view| stalled(view.reason));
-    let main = main.or(reasons.iter().find(|it| it.reason == Reason::RolloutPaused));
-    let limit = reasons.iter().find(|it| it.reason == Reason::MaxDraining);
-    let main = main.or(limit);
-    let main = main.or(reasons.iter().find(|view| view.reason != Reason::Excess));
-    let Some(main) = main else {
+    let conditions = &fleet.verdict.conditions;
+    let find = |reason| {
+        conditions
+            .iter()
+            .find(|it| it.status_reason() == Some(reason))
+    };
+    let stall = find(Reason::RolloutStalled).or(find(Reason::Halted));
+    // A rollout always has excess workers, and the fleet's other problems do not delay it.
+    let mut causes = conditions.iter().filter_map(|it| match &*it.reason {
+        "lease_held" => Some((Reason::NoLease, it)),
+        _ => Some((it.status_reason().filter(|it| *it != Reason::Excess)?, it)),
+    });
+    let stalled = stall.and_then(|it| Some((it.status_reason()?, it)));
+    let Some((reason, main)) = stalled.or_else(|| causes.next()) else {
         let message = format!("{} workers have an outdated template", group.outdated);
         return (Phase::Reconciling, "RollingOut".to_owned(), message);
     };
     let mut message = main.message.clone();
     // A stalled rollout has no explanation of its own, but its replacements may have one.
-    let own = main.unmet.and_then(|unmet| group.unmet.get(&unmet));
+    let own = reason.unmet().and_then(|unmet| group.unmet.get(&unmet));
     let mut explained = own.into_iter().chain(group.unmet.values());
     if let Some(from_cluster) = explained.find_map(|unmet| unmet.says.first()) {
         message = format!("{message}: {}", from_cluster.says);
     }
-    if let Some(limit) = limit.filter(|limit| limit.reason != main.reason) {
+    if let Some(limit) = find(Reason::MaxDraining).filter(|_| reason != Reason::MaxDraining) {
         message = format!("{message}; {}", limit.message);
     }
-    let phase = match stalled(main.reason) {
-        true => Phase::Stalled,
-        false => Phase::Reconciling,
-    };
-    (phase, pascal_case(&variant_name(&main.reason)), message)
+    let phase = stall.map_or(Phase::Reconciling, |_| Phase::Stalled);
+    (phase, pascal_case(&variant_name(&reason)), message)
 }
 
 fn without_times(mut fleet: FleetStatus) -> Value {
     (fleet.now, fleet.place) = (Time(0), None);
     fleet.nodes_left_out.clear();
+    let groups = fleet.groups.values_mut().flat_map(|it| &mut it.verdict);
+    for verdict in groups.chain([&mut fleet.verdict]) {
+        verdict.conditions.iter_mut().for_each(|it| it.until = None);
+        verdict.last_failure.iter_mut().for_each(|it| it.at = None);
+    }
     for group in fleet.groups.values_mut() {
         group.unmet.values_mut().for_each(|view| view.until = None);
         group.reasons.iter_mut().for_each(|view| view.until = None);

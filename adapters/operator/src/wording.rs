@@ -2,11 +2,34 @@
 
 use super::settings::with_spec_names;
 use evenkeel_core::plan::Reason;
-use evenkeel_runtime::status::ReasonView;
+use evenkeel_runtime::status::FleetStatus;
 
-/// Rewrites the message and the remedy of a reason for the users of a Fleet.
-pub(super) fn for_fleet(view: &mut ReasonView) {
-    let (message, remedy) = match view.reason {
+/// Rewrites the messages and the remedies of all reasons for the users of a Fleet.
+pub(super) fn for_fleet(fleet: &mut FleetStatus) {
+    let mut verdicts = vec![&mut fleet.verdict];
+    for group in fleet.groups.values_mut() {
+        for view in &mut group.reasons {
+            (view.message, view.remedy) = reword(view.reason, &view.message, &view.remedy);
+        }
+        verdicts.extend(&mut group.verdict);
+    }
+    for verdict in verdicts {
+        verdict.summary = in_fleet_terms(&verdict.summary);
+        for view in &mut verdict.conditions {
+            let reason = match &*view.reason {
+                "lease_held" => Some(Reason::NoLease),
+                "rolling_out" => Some(Reason::Unknown),
+                _ => view.status_reason(),
+            };
+            if let Some(reason) = reason {
+                (view.message, view.remedy) = reword(reason, &view.message, &view.remedy);
+            }
+        }
+    }
+}
+
+fn reword(reason: Reason, message: &str, remedy: &str) -> (String, String) {
+    let (message, remedy) = match reason {
         Reason::NoLease => (
             "another program holds the Fleet's Lease, or the Lease can't be written",
             "check that only one operator serves this namespace, and read its log",
@@ -16,7 +39,7 @@ pub(super) fn for_fleet(view: &mut ReasonView) {
             "read the Fleet's Events; a new template ends the delay",
         ),
         Reason::Quota => ("a resource quota is full", "raise it, or lower replicas"),
-        Reason::Throttled => (&*view.message, "wait"),
+        Reason::Throttled => (message, "wait"),
         Reason::WaitingForRegistration => (
             "the worker has started, but has not reported or responded to the probe",
             "check its log and the condition Reporting; if this template is not meant to report, \
@@ -36,13 +59,13 @@ pub(super) fn for_fleet(view: &mut ReasonView) {
             "wait for draining workers to finish, or set roll.maxDraining to none",
         ),
         Reason::WaitingForTasks => (
-            &*view.message,
+            message,
             "wait, set busyTimeout, or delete the pod; `kubectl get pods -L evenkeel.dev/state` \
              shows which one it is",
         ),
-        _ => (&*view.message, &*view.remedy),
+        _ => (message, remedy),
     };
-    (view.message, view.remedy) = (in_fleet_terms(message), in_fleet_terms(remedy));
+    (in_fleet_terms(message), in_fleet_terms(remedy))
 }
 
 /// Replaces the terms of a fleet file with those of a Fleet. `text` must be Evenkeel's own, because

@@ -24,6 +24,7 @@ use super::{
     task::{
         state::{Lease, Task, TaskResult},
         target_saver::TargetSaver,
+        verdicts::VerdictState,
         write_permit::WritePermits,
     },
 };
@@ -565,6 +566,7 @@ impl FleetBuilder {
             tasks,
             streams: BTreeMap::new(),
             diagnostics: DiagnosticTracker::default(),
+            verdicts: VerdictState::default(),
             meter: Meter::new(&fleet, self.metrics_namespace),
             pending_reasons,
         };

@@ -78,11 +78,15 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
             "the executors have not been listed yet",
             "check the log for why the list request fails",
         ],
-        Reason::Suspended => ["suspended", "the fleet was suspended", "set suspend: false"],
+        Reason::Suspended => [
+            "suspended",
+            "the fleet was suspended",
+            "end the suspension to start executors again",
+        ],
         Reason::Halted => [
             "halted",
             "the failure budget is exhausted (FAIL-1)",
-            "fix the cause, then resume",
+            "fix the cause; resuming the fleet tries again at once",
         ],
         Reason::NamespaceGone => [
             "no namespace",
@@ -92,7 +96,7 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
         Reason::BackingOff => [
             "backing off",
             "executors fail at startup or exit too soon (FAIL-2)",
-            "check the causes of the latest failures; a probe is running or scheduled",
+            "fix the cause of the latest failure; resuming the fleet tries again at once",
         ],
         Reason::Quota => [
             "quota full",
@@ -147,7 +151,7 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
         ],
         Reason::WaitingForAnswer => ["being created", "a create request is in flight", "wait"],
         Reason::WaitingForSchedule => [
-            "waiting for a node",
+            "not scheduled",
             "the executor was created, but is not scheduled yet",
             "check the scheduler's message: the executor may be queued, match no node, or exceed \
              the free capacity",

@@ -26,6 +26,9 @@ pub fn notice(notice: &Notice) -> Value {
             cause, evidence, ..
         } => {
             let mut lost = flatten("notice", notice);
+            lost["failure"] = cause.is_failure().into();
+            lost["message"] = notice.to_string().into();
+            lost["cut"] = evidence.cut.map(|cut| cut.to_string()).into();
             let end = ends::of(cause, evidence);
             if let Some(end) = end.filter(|end| !end.is_plain()) {
                 lost["end"] = json!({"name": end.name, "by": end.by, "says": end.explanation});
@@ -100,7 +103,7 @@ pub fn status(status: &Status) -> Value {
     let groups = groups.map(|(name, group)| (name, GroupView::new(group, None)));
     let groups: BTreeMap<_, _> = groups.collect();
     let problems: Vec<ProblemView> = status.problems.iter().map(Into::into).collect();
-    json!({"at_target": status.at_target, "findings": status.findings, "problems": problems, "groups": groups})
+    json!({"verdict": status.assessment, "at_target": status.at_target, "findings": status.findings, "problems": problems, "groups": groups})
 }
 
 /// Flattens an enum value into one object, with the variant's name under the key `name` and its

@@ -35,6 +35,7 @@ mod task;
 #[cfg(feature = "tokens")]
 pub mod token;
 mod variant_names;
+pub mod verdict;
 mod workers;
 
 pub use builder::{Fleet, FleetBuilder, StartError};

@@ -2,7 +2,11 @@
 
 use crate::{error::Closed, record::buffer::Flight};
 use evenkeel_core::{
-    Config, Group, Snapshot, Status, config::GroupConfig, fleet::Event, observed::Input,
+    Config, Group, Snapshot, Status,
+    config::GroupConfig,
+    fleet::Event,
+    observed::Input,
+    verdict::{Fact, Request, Verdicts},
 };
 use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot};
@@ -28,8 +32,12 @@ pub(crate) enum Message {
     FlushTargets(oneshot::Sender<()>),
     /// Requests the controller's snapshot.
     Snapshot(oneshot::Sender<Snapshot>),
-    /// Requests the controller's snapshot together with the matching status and its details.
-    SnapshotAndStatus(oneshot::Sender<(Snapshot, Arc<Status>)>),
+    /// Requests the controller's snapshot together with the matching status and verdicts.
+    SnapshotAndStatus(oneshot::Sender<(Snapshot, Arc<Status>, Verdicts)>),
+    /// Asks what a request would do, or why it can have no effect.
+    Effect(Request, oneshot::Sender<Result<String, String>>),
+    /// Sets or clears a front end's problem of this name.
+    Problem(&'static str, Option<Fact>),
     /// Requests the in-memory flight record.
     Flight(oneshot::Sender<Option<Flight>>),
 }

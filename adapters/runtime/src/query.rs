@@ -11,8 +11,13 @@ use super::{
 use crate::{
     Internals,
     status::{FleetStatus, GroupView, SpentView, group_views},
+    verdict::{ConditionView, VerdictView},
 };
-use evenkeel_core::{ExecutorId, Group, Name, Snapshot, Spent, Status, Time};
+use evenkeel_core::{
+    ExecutorId, Group, Name, Snapshot, Spent, Status, Time,
+    plan::{Reason, Unmet},
+    verdict::{Subject, Verdict, Verdicts},
+};
 use evenkeel_port::util::{inspect, lock};
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::watch;
@@ -29,12 +34,12 @@ impl Handle {
         self.status.subscribe()
     }
 
-    /// Returns the full fleet status, including pending reasons and costs, as served by the control
+    /// Returns the full fleet status, including the verdict and costs, as served by the control
     /// API. After the fleet has ended, returns the last status without those details.
     pub async fn fleet_status(&self) -> FleetStatus {
         let response = query(&self.inputs, Message::SnapshotAndStatus).await.ok();
         let status = match &response {
-            Some((_, status)) => status.clone(),
+            Some((_, status, _)) => status.clone(),
             None => self.status.get(),
         };
         let mut fleet_status = FleetStatus {
@@ -48,8 +53,13 @@ impl Handle {
             findings: status.findings.iter().cloned().collect(),
             ..FleetStatus::default()
         };
-        if let Some((snapshot, _)) = response {
-            self.add_snapshot_details(&mut fleet_status, &status, &snapshot);
+        match response {
+            Some((snapshot, _, verdicts)) => {
+                self.add_snapshot_details(&mut fleet_status, &status, &snapshot);
+                self.add_verdicts(&mut fleet_status, &verdicts);
+                (self.pending_reasons).add_blocks(&mut fleet_status, &snapshot);
+            }
+            None => fleet_status.verdict = Internals(self).last_verdict().unwrap_or_default(),
         }
         fleet_status
     }
@@ -89,7 +99,7 @@ impl Handle {
         self.pending_reasons.queued()
     }
 
-    /// Adds pending reasons, blocks, costs, excluded nodes and active fallbacks from `snapshot` to
+    /// Adds pending reasons, costs, excluded nodes and active fallbacks from `snapshot` to
     /// `fleet_status`.
     fn add_snapshot_details(
         &self,
@@ -107,7 +117,6 @@ impl Handle {
                 }
             }
         }
-        self.pending_reasons.add_blocks(fleet_status, snapshot);
         for (group, view) in &mut fleet_status.groups {
             let config = &lock(&self.desired).requests.config;
             (view.busy, view.idle) = snapshot.workers(config, group).unwrap_or_default();
@@ -131,6 +140,50 @@ impl Handle {
         let in_use = snapshot.fallbacks_in_use();
         let in_use = in_use.map(|(group, in_use)| (group.clone(), in_use.into()));
         fleet_status.fallbacks_in_use = in_use.collect();
+    }
+
+    /// Adds the verdicts to a status that already has the cluster's messages.
+    fn add_verdicts(&self, status: &mut FleetStatus, verdicts: &Verdicts) {
+        let view = |verdict: &Verdict, group: Option<&Group>| {
+            let mut view = VerdictView::new(verdict, |condition| {
+                let group = condition.group.as_ref().or(group);
+                let group = group.or(verdict.last_failure.as_ref().map(|it| &it.group));
+                self.details(&condition.subject, group.map(|it| (it, &*status)))
+            });
+            if Internals(self).runs_processes() {
+                view.conditions.iter_mut().for_each(for_processes);
+            }
+            view
+        };
+        let fleet = view(&verdicts.fleet, None);
+        let groups = verdicts.groups.iter();
+        let groups = Vec::from_iter(groups.map(|(name, it)| (name, view(it, Some(name)))));
+        status.verdict = fleet;
+        for (name, verdict) in groups {
+            if let Some(group) = status.groups.get_mut(name) {
+                group.verdict = Some(verdict);
+            }
+        }
+    }
+
+    /// Returns the cluster's messages about a condition of a group.
+    fn details(&self, subject: &Subject, group: Option<(&Group, &FleetStatus)>) -> Vec<String> {
+        let unmet = match subject {
+            Subject::LeaseHeld => return Vec::from_iter(self.pending_reasons.lease_holder()),
+            // For these, the message only repeats the reason.
+            Subject::Reason(Reason::MaxCost | Reason::MaxExecutorHours) => None,
+            Subject::Reason(reason) => reason.unmet(),
+            Subject::Halted { .. } => Some(Unmet::Halted),
+            _ => None,
+        };
+        let Some((unmet, (name, status))) = unmet.zip(group) else {
+            return Vec::new();
+        };
+        match status.groups.get(name).and_then(|it| it.unmet.get(&unmet)) {
+            Some(view) => view.says.iter().map(ToString::to_string).collect(),
+            // The status omits a refusal while the next attempt is in progress.
+            None => Vec::from_iter(self.pending_reasons.refusal(name, unmet)),
+        }
     }
 
     fn compute_reasons(&self, status: &Status, snapshot: &Snapshot) -> Reasons {
@@ -182,6 +235,15 @@ impl Handle {
     }
 }
 
+/// Rewords a condition for local processes, which need no node.
+fn for_processes(condition: &mut ConditionView) {
+    if condition.status_reason() == Some(Reason::WaitingForSchedule) {
+        "the process has not been started yet".clone_into(&mut condition.message);
+        "if a cause is given, correct it; the driver keeps trying"
+            .clone_into(&mut condition.remedy);
+    }
+}
+
 impl Internals<'_> {
     /// Records the report of an executor that is an `evenkeel hire` process. Ignores the report of
     /// an executor that has ended.
@@ -207,9 +269,7 @@ impl Internals<'_> {
 
     /// Returns a function that reads the server's latest message for each group whose creates are
     /// held. Unlike a handle, it does not keep the fleet running.
-    pub fn refusals(
-        &self,
-    ) -> impl Fn() -> BTreeMap<(Group, evenkeel_core::plan::Unmet), String> + Send + use<> {
+    pub fn refusals(&self) -> impl Fn() -> BTreeMap<(Group, Unmet), String> + Send + use<> {
         let pending_reasons = self.pending_reasons.clone();
         move || pending_reasons.refusals()
     }

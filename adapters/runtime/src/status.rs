@@ -1,6 +1,8 @@
 //! The fleet status as one serializable value.
 
-use crate::{ReasonSummary, explanations, pool::PoolStats, variant_names::variant_name};
+use crate::{
+    ReasonSummary, explanations, pool::PoolStats, variant_names::variant_name, verdict::VerdictView,
+};
 use evenkeel_core::{
     Group, Name, Spent, Status, Time,
     input::Shutdown,
@@ -24,6 +26,10 @@ pub struct FleetStatus {
     /// same clock.
     #[cfg_attr(feature = "openapi", schema(value_type = u64))]
     pub now: Time,
+    /// The fleet's state, whether a person has to act, and why.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(required))]
+    pub verdict: VerdictView,
     /// Whether every group is at its target and no change is in progress.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(required))]
@@ -68,6 +74,9 @@ pub struct FleetStatus {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct GroupView {
+    /// The group's state, whether a person has to act, and why. Only the fleet's full status has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verdict: Option<VerdictView>,
     /// The desired number of executors.
     pub desired: u64,
     /// The number of executors that count toward `desired`.
@@ -314,6 +323,7 @@ impl GroupView {
                 .extend(unmet.map(|(unmet, unfilled)| ReasonView::new(unmet.reason(), *unfilled)));
         }
         Self {
+            verdict: None,
             desired: group.target,
             current: group.counting,
             ready: group.serving,

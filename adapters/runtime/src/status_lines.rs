@@ -4,6 +4,7 @@
 use crate::{
     explanations,
     status::{GroupView, ReasonView},
+    verdict::headline,
 };
 use evenkeel_api::waits::of_refusal;
 use evenkeel_core::{
@@ -11,7 +12,7 @@ use evenkeel_core::{
     input::Failure,
     observed::{Outcome, Refusal},
     output::{Action, Cause, Notice},
-    plan::{Class, Finding, Reason},
+    plan::{Class, Finding, Reason, State},
 };
 use std::collections::BTreeMap;
 
@@ -148,7 +149,7 @@ pub fn status_of<'a>(
         Some((name.clone(), view))
     };
     let views: BTreeMap<_, _> = groups.filter_map(view).take(MAX_GROUPS_IN_LINE).collect();
-    let line = status_line(status.at_target, &views, now);
+    let line = status_line(status.assessment.state, &views, now);
     match (views.len(), status.groups.len() - views.len()) {
         (_, 0) => line,
         (0, all) => format!("{line}{all} groups"),
@@ -157,11 +158,7 @@ pub fn status_of<'a>(
 }
 
 /// Like [`status`], for the views of the groups.
-pub fn status_line(
-    at_target: bool,
-    groups: &BTreeMap<Group, GroupView>,
-    now: Option<Span>,
-) -> String {
+pub fn status_line(state: State, groups: &BTreeMap<Group, GroupView>, now: Option<Span>) -> String {
     let group = |(name, group): (&Group, &GroupView)| {
         let running = group.by_class.get(&Class::Running).copied().unwrap_or(0);
         let reasons = why(group, now);
@@ -173,8 +170,11 @@ pub fn status_line(
         format!("{name} {running}/{}{reasons}", group.desired)
     };
     let groups: Vec<_> = groups.iter().map(group).collect();
-    let prefix = if at_target { "at target: " } else { "" };
-    format!("{prefix}{}", groups.join(", "))
+    match state {
+        // The groups' reasons say all there is to say about these.
+        State::Progressing | State::WarmingUp | State::Unknown => groups.join(", "),
+        _ => format!("{}: {}", headline(state), groups.join(", ")),
+    }
 }
 
 /// Joins the first `max` items with `separator`, followed by the number of omitted items.
@@ -310,7 +310,7 @@ mod tests {
         unscheduled.unmet = unmet;
         assert_eq!(
             why(&group_view(&unscheduled, 2), None),
-            "3 waiting for a node, 2 queued"
+            "3 not scheduled, 2 queued"
         );
         assert_eq!(why(&group_view(&unscheduled, 5), None), "5 queued");
         let by_class = BTreeMap::from([(Class::Terminating, 2)]);

@@ -16,10 +16,12 @@ use evenkeel_core::{
     ExecutorId, Group, Name, Output, Span, Status, Time,
     config::EngineMode,
     flight::{self, Head, Replay},
+    observed::Input,
     output::Notice,
     plan::GroupStatus,
+    verdict::Verdicts,
 };
-use evenkeel_runtime::status::GroupView;
+use evenkeel_runtime::{status::GroupView, verdict::VerdictView};
 use serde_json::value::RawValue;
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -87,6 +89,8 @@ pub struct Builder {
     has_engine: bool,
     halt: Option<Halt>,
     at_target: bool,
+    /// The verdict on the fleet just before its shutdown was requested.
+    before_shutdown: Option<VerdictView>,
     origin: Option<u64>,
     faults_ended: Option<Time>,
     end_time: Time,
@@ -129,6 +133,7 @@ impl Builder {
             has_engine: false,
             halt: None,
             at_target: false,
+            before_shutdown: None,
             origin: None,
             faults_ended: None,
             end_time: Time(0),
@@ -163,6 +168,12 @@ impl Builder {
     /// Records a step of a process, at the time `at` on the page's clock. Steps of a process that
     /// has not started are ignored.
     pub fn record(&mut self, process: u32, at: Time, step: &flight::Entry) {
+        if matches!(&step.input, Input::Desired(change) if change.shutdown.is_some())
+            && self.displayed_process == Some(process)
+            && self.before_shutdown.is_none()
+        {
+            self.before_shutdown = self.fleet_verdict();
+        }
         let Some(replayed) = self.processes.get_mut(&process) else {
             return;
         };
@@ -248,7 +259,7 @@ impl Builder {
             if self.displayed_process.is_some() && !(replayed.is_acting() && (newer || !leads)) {
                 return false;
             }
-            self.displayed_process = Some(process);
+            (self.displayed_process, self.before_shutdown) = (Some(process), None);
             self.lanes.resync(at, number, now)
         };
         let status = Arc::clone(replayed.controller().status());
@@ -277,6 +288,13 @@ impl Builder {
             self.last_status = Some(status);
         }
         changed
+    }
+
+    /// Returns the verdict of the displayed process on its fleet.
+    fn fleet_verdict(&self) -> Option<VerdictView> {
+        let controller = self.processes.get(&self.displayed_process?)?.controller();
+        let verdicts = Verdicts::of(controller, &[], controller.snapshot().now());
+        Some(VerdictView::new(&verdicts.fleet, |_| Vec::new()))
     }
 
     fn record_status(&mut self, at: Time, status: &Status) {
@@ -325,7 +343,8 @@ impl Builder {
                         at,
                         cause: truncate(describe::cause(cause)),
                         failure: cause.is_failure(),
-                        evidence: truncate(describe::evidence(cause, evidence)),
+                        evidence: describe::evidence(cause, evidence),
+                        cut: evidence.cut.map(|cut| cut.to_string()),
                     };
                     self.lanes.set_end(*executor, end);
                 }
@@ -362,7 +381,8 @@ impl Builder {
 
     /// Returns the finished page.
     #[must_use]
-    pub fn finish(self) -> Page {
+    pub fn finish(mut self) -> Page {
+        let status = self.before_shutdown.take().or_else(|| self.fleet_verdict());
         let (first_step, first_input) = (self.steps.left_out.count, self.inputs.left_out.count);
         let mut left_out = vec![
             self.marks.left_out,
@@ -415,6 +435,7 @@ impl Builder {
             fleet: self.fleet,
             engine: self.has_engine,
             verdict,
+            status,
             halt: self.halt,
             at_target: self.at_target,
             origin: self.origin,

@@ -34,10 +34,11 @@ pub const THEME_CSS: &str = include_str!("look.css");
 /// The page's style sheet.
 pub const STYLE: &str = include_str!("page.css");
 /// Helper scripts that all pages share.
-pub const SHARED_SCRIPTS: [&str; 3] = [
+pub const SHARED_SCRIPTS: [&str; 4] = [
     include_str!("script/theme.js"),
     include_str!("script/elements.js"),
     include_str!("script/bars.js"),
+    include_str!("script/verdict.js"),
 ];
 /// The timeline's scripts, in dependency order.
 pub const SCRIPTS: [&str; 6] = [

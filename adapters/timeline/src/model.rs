@@ -1,6 +1,7 @@
 //! The data of a page. The page's script draws it and derives the state at any point in time.
 
 use evenkeel_core::{Name, Span, Time, output::Why};
+use evenkeel_runtime::verdict::VerdictView;
 use serde::{Serialize, Serializer};
 use serde_json::value::RawValue;
 
@@ -18,6 +19,8 @@ pub struct Page {
     pub engine: bool,
     /// The overall result.
     pub verdict: Verdict,
+    /// The verdict on the fleet at the end, or just before its shutdown.
+    pub status: Option<VerdictView>,
     /// The fleet's latest halt, if it had one (FAIL-1).
     pub halt: Option<Halt>,
     /// Whether the fleet was at its target at the end, or before its shutdown.
@@ -250,6 +253,8 @@ pub struct End {
     pub failure: bool,
     /// The observed evidence, as the cluster reported it.
     pub evidence: String,
+    /// Which deadline has cut the executor's task, if one has.
+    pub cut: Option<String>,
 }
 
 /// A request to the cluster, from when it was sent until its response arrived.

@@ -27,6 +27,7 @@ use crate::{
     output::{Action, Cause, LeaseOperation, Notice, Output},
     plan::Status,
     types::{Group, Name, Span, Time},
+    verdict::Fact,
 };
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -388,6 +389,11 @@ impl FleetController {
             Arc::make_mut(&mut status).problems.insert(problem);
         }
         status
+    }
+
+    /// Returns what the verdict needs to know about the executors' owner.
+    pub fn facts(&self) -> impl Iterator<Item = Fact> {
+        self.ownership.facts()
     }
 
     /// Returns whether new pods get an owner. Without one, [`Event::Ownerless`] is of no interest.

@@ -191,6 +191,26 @@ impl Config {
     pub(crate) fn recovers_from_halts(&self) -> bool {
         self.rules_version >= 5
     }
+
+    /// ROLL: a fleet was at its target while a rollout could not create its next replacement.
+    pub(crate) fn counts_rollouts_as_unconverged(&self) -> bool {
+        self.rules_version >= 5
+    }
+
+    /// FAIL-1: backoffs and holds continued after the fleet was resumed.
+    pub(crate) fn retries_on_resume(&self) -> bool {
+        self.rules_version >= 5
+    }
+
+    /// LIVE-2: the checkpoint lacked the failures that had caused a halt or a backoff.
+    pub(crate) fn saves_causes(&self) -> bool {
+        self.rules_version >= 5
+    }
+
+    /// END-1: the evidence did not show that a deadline had cut a task.
+    pub(crate) fn reports_cut_tasks(&self) -> bool {
+        self.rules_version >= 5
+    }
 }
 
 /// Returns the limit that applied to flight records without `api_retry_max`.

@@ -504,13 +504,13 @@ fn summarize_groups<'a>(
 pub(crate) struct Gate {
     pub now: Time,
     /// The missing prerequisite for making decisions, if any (LIVE-1).
-    closed: Option<Reason>,
+    pub closed: Option<Reason>,
     /// GROW-4: the active pause of all writes, if any.
     pub hold: Option<limiter::Hold>,
 }
 
 impl Gate {
-    fn new(snapshot: &Snapshot) -> Self {
+    pub fn new(snapshot: &Snapshot) -> Self {
         let now = snapshot.now;
         let leadership = &snapshot.leadership;
         let closed = match leadership.held_until {

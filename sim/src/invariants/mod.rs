@@ -40,6 +40,7 @@ mod slowing_retries;
 mod status_explains_shortfall;
 mod termination;
 mod unique_ids;
+mod verdict;
 
 pub use convergence::unconverged_reason;
 pub use fact::{Fact, FactKind};
@@ -356,6 +357,7 @@ pub fn all_invariants() -> Vec<Box<dyn Invariant>> {
         Box::<no_phantom_executors::NoPhantomExecutors>::default(),
         Box::<bounded_start_attempts::BoundedStartAttempts>::default(),
         Box::<status_explains_shortfall::StatusExplainsShortfall>::default(),
+        Box::<verdict::VerdictIsTrue>::default(),
     ]
 }
 

@@ -183,6 +183,16 @@ impl Api {
             .map(drop)
     }
 
+    /// Sends a request that changes the desired state, and returns what the driver says will happen.
+    pub fn change(&self, method: Method, resource: &str, body: &Value) -> Result<String, ApiError> {
+        let response = self.exchange(method, &format!("/v1/{resource}"), Some(body.to_string()))?;
+        let effect = response
+            .headers()
+            .get(evenkeel_runtime::verdict::EFFECT_HEADER);
+        let effect = effect.and_then(|it| it.to_str().ok());
+        Ok(effect.unwrap_or("The request was accepted.").to_owned())
+    }
+
     /// Returns whether this run holds the fleet's lease.
     pub fn is_leader(&self) -> bool {
         self.fetch(Method::GET, "/readyz", None).is_ok()
@@ -222,15 +232,23 @@ impl Api {
     }
 
     fn fetch(&self, method: Method, path: &str, body: Option<String>) -> Result<Bytes, ApiError> {
+        self.exchange(method, path, body).map(Response::into_body)
+    }
+
+    fn exchange(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<String>,
+    ) -> Result<Response<Bytes>, ApiError> {
         let result = self.block_on(TIMEOUT, async {
-            let response = self.send(method, path, body).await?;
-            let code = response.status().as_u16();
-            Ok((code, read_body(response.into_body()).await?))
+            let (head, body) = self.send(method, path, body).await?.into_parts();
+            Ok(Response::from_parts(head, read_body(body).await?))
         });
-        let (code, body) = result.map_err(|error| self.transport_error(&error))?;
-        match code {
-            200..300 => Ok(body),
-            code => Err(self.response_error(code, &body)),
+        let response = result.map_err(|error| self.transport_error(&error))?;
+        match response.status().as_u16() {
+            200..300 => Ok(response),
+            code => Err(self.response_error(code, response.body())),
         }
     }
 

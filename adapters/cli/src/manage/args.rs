@@ -21,13 +21,18 @@ Examples:
   # Show the Fleet resource tasks in the namespace shop
   evenkeel status tasks -n shop
 
-  # Check in a script whether the fleet is at its target
-  evenkeel status demo --format json | jq .at_target
+  # Check in a script or a probe whether the fleet is healthy
+  evenkeel status demo --check
+
+  # Print the verdict, with its cause and its remedy
+  evenkeel status demo --format json | jq .verdict
 
 Exit status:
-  0    the status was printed, even if the fleet is halted or not at its target
+  0    the status was printed; with --check, the fleet is also healthy
+  1    with --check, the fleet needs action
   2    invalid usage, an ambiguous fleet name, or a rejected token
-  3    the fleet is not running, or its control API is unreachable";
+  3    the fleet is not running, or its control API is unreachable
+  4    with --check, the fleet is not healthy, but may recover without action";
 
 pub const SCALE_USAGE: &str = "evenkeel scale [OPTIONS] [FLEET] GROUP=N...";
 pub const SCALE_HELP: &str = "\
@@ -197,6 +202,9 @@ pub struct StatusArgs {
     /// Also list each executor
     #[arg(short, long)]
     pub executors: bool,
+    /// Exit with a status other than 0 unless the fleet is healthy
+    #[arg(long)]
+    pub check: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     pub format: Format,

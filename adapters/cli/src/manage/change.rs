@@ -1,16 +1,11 @@
 //! `evenkeel roll`, `suspend` and `resume`: change the desired state of a running fleet.
 
-use super::{
-    args::{FleetSelector, RollArgs},
-    warn_if_inactive,
-};
+use super::args::{FleetSelector, RollArgs};
 use crate::{
     client::responses,
     exit::{CliError, Exit},
-    messages::executors,
     print,
 };
-use evenkeel::core::plan::Unmet;
 use http::Method;
 use serde_json::{Value, json};
 
@@ -20,65 +15,35 @@ pub fn roll(args: &RollArgs) -> Result<Exit, CliError> {
         .whom
         .split_argument(args.group.as_deref(), "the group")?;
     let (api, fleet) = selector.leader()?;
-    let Some(status) = fleet.groups.get(&*group) else {
+    if !fleet.groups.contains_key(&*group) {
         return Err(responses::unknown_group(&fleet, &group));
-    };
-    api.send_json(Method::POST, &format!("groups/{group}/roll"), &Value::Null)?;
-    let count = executors(status.current);
-    let is_inactive = warn_if_inactive(&fleet);
-    Ok(print::line(&match status.current {
-        0 => format!("{group} has no executors to replace"),
-        _ if status.keeps_outdated => {
-            format!("{group}: {count} will be replaced once you set roll.on_change to true")
-        }
-        _ if is_inactive => {
-            format!("{group}: {count} will be replaced once the fleet can create executors")
-        }
-        _ => format!("{group}: {count} will be replaced in a rollout"),
-    }))
+    }
+    let effect = api.change(Method::POST, &format!("groups/{group}/roll"), &Value::Null)?;
+    Ok(print::line(&effect))
 }
 
 /// Suspends the fleet, which releases all of its executors.
 pub fn suspend(selector: &FleetSelector) -> Result<Exit, CliError> {
-    let (api, fleet) = selector.leader()?;
-    let suspended = json!({"suspended": true});
-    api.send_json(Method::PUT, "fleet/suspension", &suspended)?;
-    let current = fleet.groups.values().map(|group| group.current).sum();
-    let (name, count) = (&fleet.fleet, executors(current));
-    if responses::has_unmet(&fleet, Unmet::Suspended) {
-        let text = format!("{name} is already suspended; run `evenkeel resume` to resume it");
-        return Ok(print::line(&text));
-    }
+    let (api, _) = selector.leader()?;
+    let effect = api.change(Method::PUT, "fleet/suspension", &json!({"suspended": true}))?;
     Ok(print::line(&format!(
-        "{name} suspended, releasing {count}; run `evenkeel resume` to restore them"
+        "{effect} To end the suspension, run `evenkeel resume`."
     )))
 }
 
-/// Resumes a suspended or halted fleet.
+/// Ends a suspension, a halt and all backoffs.
 pub fn resume(selector: &FleetSelector) -> Result<Exit, CliError> {
     let (api, fleet) = selector.leader()?;
-    let name = &fleet.fleet;
-    // Always send the request, because the status can be slightly out of date.
-    let suspended = json!({"suspended": false});
-    api.send_json(Method::PUT, "fleet/suspension", &suspended)?;
-    let is_halted = responses::has_unmet(&fleet, Unmet::Halted);
-    // Until a new driver has listed the pods, its status does not show whether the fleet is halted.
-    let is_unknown = responses::has_unmet(&fleet, Unmet::NotSynced);
-    if is_halted || is_unknown {
-        api.send_json(Method::POST, "fleet/resume", &Value::Null)?;
-    }
-    Ok(print::line(
-        &match (responses::has_unmet(&fleet, Unmet::Suspended), is_halted) {
-            (_, true) => format!("{name} resumed: it was halted and is creating executors again"),
-            (true, false) => {
-                format!("{name} resumed: it was suspended and is restoring its executors")
-            }
-            (false, false) if is_unknown => {
-                format!("{name} resumed: its previous state is not known yet")
-            }
-            (false, false) => {
-                format!("{name} is already running: it was neither suspended nor halted")
-            }
-        },
-    ))
+    // A new driver may not have read a saved suspension yet, so this request is always sent.
+    let unsuspended = api.change(
+        Method::PUT,
+        "fleet/suspension",
+        &json!({"suspended": false}),
+    )?;
+    let resumed = api.change(Method::POST, "fleet/resume", &Value::Null);
+    Ok(print::line(&match fleet.verdict.suspended {
+        true if !fleet.verdict.halted => unsuspended,
+        true => format!("The suspension ends. {}", resumed?),
+        false => resumed?,
+    }))
 }

@@ -1,10 +1,9 @@
 //! `evenkeel kill`: terminates executors, which the fleet then replaces.
 
-use super::{args::KillArgs, parse_executor, warn_if_inactive};
+use super::{args::KillArgs, parse_executor};
 use crate::{
     client::responses::{Executor, Executors},
     exit::{CliError, Exit},
-    messages::{self, executors},
     print,
 };
 use http::Method;
@@ -54,14 +53,10 @@ pub fn kill(args: &KillArgs) -> Result<Exit, CliError> {
             ids.push(executor.id.clone());
         }
     }
+    let mut exit = Exit::Success;
     for id in &ids {
-        api.send_json(Method::POST, &format!("executors/{id}/kill"), &Value::Null)?;
+        let effect = api.change(Method::POST, &format!("executors/{id}/kill"), &Value::Null)?;
+        exit = print::line(&effect);
     }
-    let count = executors(ids.len() as u64);
-    let outcome = match warn_if_inactive(&fleet) {
-        true => "terminated",
-        false => "terminated and replaced",
-    };
-    let ids = messages::ids(ids);
-    Ok(print::line(&format!("{count} will be {outcome}: {ids}")))
+    Ok(exit)
 }

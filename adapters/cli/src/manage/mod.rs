@@ -18,7 +18,6 @@ pub use stop::stop;
 use crate::{
     client::{api::Api, local, responses},
     exit::CliError,
-    print,
 };
 use args::FleetSelector;
 use evenkeel::{
@@ -45,30 +44,6 @@ fn parse_executor(text: &str) -> Result<(Option<String>, &str), CliError> {
         return Err(format!("{text:?} {reason}").into());
     }
     Ok((fleet, id))
-}
-
-/// Prints a warning if the fleet creates no executors until the user intervenes, and returns
-/// whether it did.
-fn warn_if_inactive(fleet: &FleetStatus) -> bool {
-    // `MaxExecutors` carries a message only if `max_cost` or `max_executor_hours` is the cause.
-    let is_exhausted = fleet.groups.values().any(|group| {
-        let unmet = group.unmet.get(&Unmet::MaxExecutors);
-        unmet.is_some_and(|unmet| !unmet.says.is_empty())
-    });
-    let (state, remedy) = if responses::has_unmet(fleet, Unmet::Halted) {
-        ("is halted", "fix the cause, then run `evenkeel resume`")
-    } else if responses::has_unmet(fleet, Unmet::Suspended) {
-        ("is suspended", "run `evenkeel resume`")
-    } else if is_exhausted {
-        ("has reached its usage limit", "see `evenkeel explain`")
-    } else {
-        return false;
-    };
-    let name = &fleet.fleet;
-    print::warning(&format!(
-        "{name} {state} and creates no executors; {remedy}"
-    ));
-    true
 }
 
 impl FleetSelector {

@@ -1,8 +1,8 @@
 //! `evenkeel scale`: sets the targets of a running fleet's groups.
 
-use super::{args::ScaleArgs, warn_if_inactive};
+use super::args::ScaleArgs;
 use crate::{
-    client::{api::Api, resource::Resource, responses},
+    client::{resource::Resource, responses},
     exit::{CliError, Exit},
     messages::executors,
     print,
@@ -11,14 +11,7 @@ use evenkeel::{ScaleError, core::ID_PART_MAX, status::FleetStatus};
 use evenkeel_operator::GROUP;
 use http::Method;
 use serde_json::json;
-use std::{
-    collections::BTreeMap,
-    thread::sleep,
-    time::{Duration, Instant},
-};
-
-/// How long to wait for new targets to appear in the fleet's status.
-const STATUS_WAIT: Duration = Duration::from_secs(2);
+use std::collections::BTreeMap;
 
 /// The number in a `GROUP=N` argument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,24 +59,16 @@ pub fn scale(args: &ScaleArgs) -> Result<Exit, CliError> {
     let mut text = String::new();
     for (group, target) in &targets {
         let (path, body) = (format!("groups/{group}"), json!({"target": target}));
-        if let Err(error) = api.send_json(Method::PUT, &path, &body) {
-            // Earlier changes are not rolled back, so report them.
-            let _ = print::text(&text);
-            return Err(error.into());
+        match api.change(Method::PUT, &path, &body) {
+            Ok(effect) => text += &format!("{effect}\n"),
+            Err(error) => {
+                // Earlier changes are not rolled back, so report them.
+                let _ = print::text(&text);
+                return Err(error.into());
+            }
         }
-        text += &describe_change(group, target_of(&fleet, group), *target);
     }
-    let exit = print::text(&text);
-    let needs_executors = |fleet: &FleetStatus| {
-        let current = |group: &str| fleet.groups.get(group).map_or(0, |status| status.current);
-        let mut targets = targets.iter();
-        targets.any(|(group, target)| *target > current(group))
-    };
-    // Use the new status, because a new target wakes a fleet that was suspended by `max_idle`.
-    if let Some(fleet) = wait_for_targets(&api, &targets).filter(needs_executors) {
-        warn_if_inactive(&fleet);
-    }
-    Ok(exit)
+    Ok(print::text(&text))
 }
 
 /// Sets `spec.replicas` of a Fleet resource.
@@ -130,21 +115,6 @@ fn reject_separate_number(args: &ScaleArgs) -> Result<(), String> {
 
 fn target_of(fleet: &FleetStatus, group: &str) -> Option<u64> {
     fleet.groups.get(group).map(|status| status.desired)
-}
-
-/// Waits until the status shows the new targets, so that a relative change right after this command
-/// builds on them. Returns the last status, or `None` if the request fails.
-fn wait_for_targets(api: &Api, targets: &BTreeMap<&str, u64>) -> Option<FleetStatus> {
-    let deadline = Instant::now() + STATUS_WAIT;
-    loop {
-        let fleet: FleetStatus = api.get("fleet").ok()?;
-        let mut all = targets.iter();
-        let is_applied = all.all(|(group, target)| target_of(&fleet, group) == Some(*target));
-        if is_applied || Instant::now() > deadline {
-            return Some(fleet);
-        }
-        sleep(Duration::from_millis(20));
-    }
 }
 
 /// Applies an amount to a group's current target, which is `None` if it is not known yet.

@@ -4,12 +4,16 @@ use super::args::{Format, StatusArgs};
 use crate::{
     client::{resource::Worker, responses::Executor},
     exit::{CliError, Exit},
-    messages, print,
+    messages, print, verdict,
 };
 use evenkeel::{
-    core::Span,
-    status::{FleetStatus, PoolStats},
+    core::{
+        Span,
+        plan::{Attention, State},
+    },
+    status::{ConditionView, FleetStatus, PoolStats},
 };
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::fmt::Write;
 
@@ -23,10 +27,11 @@ pub fn status(args: &StatusArgs) -> Result<Exit, CliError> {
             json["executors"] = json!(workers);
             let _ = write!(text, "\n{}", format_workers(&workers));
         }
-        return Ok(match args.format {
+        let printed = match args.format {
             Format::Json => print::line(&json.to_string()),
             Format::Text => print::text(&text),
-        });
+        };
+        return Ok(checked(args, &fleet, printed));
     }
     let api = args.whom.api()?;
     let mut fleet: Value = api.get("fleet")?;
@@ -34,38 +39,38 @@ pub fn status(args: &StatusArgs) -> Result<Exit, CliError> {
     let executors = response
         .transpose()?
         .map(|mut response| response["executors"].take());
-    if args.format == Format::Json {
-        if let Some(executors) = executors {
-            fleet["executors"] = executors;
-        }
-        return Ok(print::line(&fleet.to_string()));
-    }
     let invalid_response = |error| {
         CliError(
             Exit::Unreachable,
             format!("invalid response from the control API: {error}"),
         )
     };
-    let mut text = format_fleet(&serde_json::from_value(fleet).map_err(invalid_response)?);
+    let status = FleetStatus::deserialize(&fleet).map_err(invalid_response)?;
+    if args.format == Format::Json {
+        if let Some(executors) = executors {
+            fleet["executors"] = executors;
+        }
+        return Ok(checked(args, &status, print::line(&fleet.to_string())));
+    }
+    let mut text = format_fleet(&status);
     if let Some(executors) = executors {
         let parsed: Vec<Executor> = serde_json::from_value(executors).map_err(invalid_response)?;
         text += "\n";
         text += &format_executors(&parsed);
     }
-    Ok(print::text(&text))
+    Ok(checked(args, &status, print::text(&text)))
+}
+
+/// Returns the exit status, which reflects the verdict if `--check` is given.
+fn checked(args: &StatusArgs, fleet: &FleetStatus, printed: Exit) -> Exit {
+    match printed {
+        Exit::Success if args.check => verdict::exit_status(&fleet.verdict),
+        _ => printed,
+    }
 }
 
 fn format_fleet(fleet: &FleetStatus) -> String {
-    let mut groups = fleet.groups.values();
-    let has_target_size = groups.all(|group| [group.current, group.ready] == [group.desired; 2]);
-    let state = match fleet.at_target {
-        true => "at target",
-        // The numbers in the table look final, and the WHY column shows what is still in progress.
-        false if has_target_size && !fleet.groups.is_empty() => {
-            "all executors are ready, but it has not settled yet"
-        }
-        false => "not at target",
-    };
+    let state = verdict::title(&fleet.verdict);
     let mut pools = fleet.pool.iter().flat_map(|pool| pool.groups.values());
     let queue = match pools.any(|group| group.queued > 0) {
         true => "; users are waiting for executors",
@@ -86,23 +91,23 @@ fn format_fleet(fleet: &FleetStatus) -> String {
         if group.busy + group.idle > 0 {
             let _ = writeln!(text, "{name}: {} busy, {} idle.", group.busy, group.idle);
         }
-        if let Some(wait) = &group.pool_wait {
-            let (count, message) = (wait.executors, &wait.message);
-            let _ = writeln!(text, "{name}: {count} waiting for the pool: {message}.");
-        } else if let Some(blocked) = &group.blocked {
-            let _ = writeln!(text, "{name} is blocked: {}.", blocked.message);
-        }
     }
     if let Some(pool) = &fleet.pool {
         text += &format_pool(pool);
     }
-    for finding in &fleet.findings {
-        let _ = writeln!(text, "Finding: {}.", messages::finding(finding));
+    // The table already shows the groups' routine progress.
+    let conditions = fleet.verdict.conditions.iter();
+    let is_notable = |it: &&ConditionView| {
+        it.group.is_none() || it.action != Attention::None || !it.details.is_empty()
+    };
+    for condition in conditions.filter(is_notable) {
+        let subject = condition.group.as_deref().unwrap_or("fleet");
+        text += &verdict::condition(&format!("{subject}: "), condition, fleet.now);
     }
-    for problem in &fleet.problems {
-        let _ = writeln!(text, "Problem: {}.", problem.message);
-    }
-    if !fleet.at_target {
+    if fleet.verdict.state != State::Healthy {
+        if let Some(failure) = &fleet.verdict.last_failure {
+            text += &verdict::failure(&format!("{}: ", failure.group), failure, fleet.now);
+        }
         text += "Run `evenkeel explain` for details.\n";
     }
     text
@@ -226,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn headline_does_not_contradict_the_table() {
+    fn table_shows_the_reasons() {
         for (reason, why) in [
             ("warming_up", "2 just started"),
             ("terminating", "2 terminating"),
@@ -234,12 +239,7 @@ mod tests {
             ("added_by_a_newer_version", "2 it is new"),
         ] {
             let text = format_with(30, reason);
-            assert!(
-                text.starts_with("fleet shop: all executors are ready"),
-                "{text}"
-            );
             assert!(text.contains(why), "{text}");
         }
-        assert!(format_with(28, "starting").starts_with("fleet shop: not at target\n"));
     }
 }

@@ -42,15 +42,14 @@ pub fn stop(args: &StopArgs) -> Result<Exit, CliError> {
         lost: BTreeMap::new(),
         live_after_gap: None,
     };
-    api.send_json(
+    let effect = api.change(
         Method::POST,
         "fleet/shutdown",
         &json!({"executors": policy}),
     )?;
     if args.no_wait {
-        let count = executors(progress.remaining.len() as u64);
         return Ok(print::line(&match args.format {
-            Format::Text => format!("{name} is shutting down with {count}"),
+            Format::Text => format!("{name} is shutting down. {effect}"),
             Format::Json => json!({"fleet": name, "shutdown": policy}).to_string(),
         }));
     }
@@ -127,6 +126,9 @@ impl ShutdownProgress {
             Some("started") => drop(self.remaining.insert(executor.to_owned())),
             Some("lost") => {
                 self.remaining.remove(executor);
+                if !notice["evidence"]["cut"].is_null() {
+                    print::warning(&notice["message"].as_str().unwrap_or_default());
+                }
                 let cause = &notice["cause"];
                 let detailed_cause = || cause.as_object()?.keys().next().map(String::as_str);
                 let cause = cause.as_str().or_else(detailed_cause).unwrap_or("lost");

@@ -4,9 +4,14 @@ use super::{RunInfo, RunView, describe_shutdown, level};
 use crate::{escape, messages};
 use evenkeel::{
     Event, Handle,
-    core::{ActionId, Span, Status, input::Shutdown, plan::Reason},
+    core::{
+        ActionId, Span, Status,
+        input::Shutdown,
+        plan::{Reason, State},
+    },
 };
 use evenkeel_driver::command::Summary;
+use evenkeel_runtime::verdict::headline;
 use std::{
     collections::BTreeMap,
     io::{self, Write},
@@ -33,7 +38,7 @@ pub struct Lines<W> {
     last_status: (String, Option<Span>),
     /// The status of that line. In a fleet with many groups, a line lists only the changes since.
     printed_status: Arc<Status>,
-    at_target: bool,
+    is_healthy: bool,
     /// Whether the shutdown has begun. From then on, the status is only printed while executors
     /// remain.
     stopping: bool,
@@ -50,7 +55,7 @@ impl<W: Write> Lines<W> {
             pending_status: None,
             last_status: (String::new(), None),
             printed_status: Arc::default(),
-            at_target: false,
+            is_healthy: false,
             stopping: false,
         }
     }
@@ -143,8 +148,8 @@ impl<W: Write + Send> RunView for Lines<W> {
     }
 
     fn status(&mut self, now: Span, status: &Arc<Status>) -> io::Result<()> {
-        let target_changed = status.at_target != self.at_target;
-        self.at_target = status.at_target;
+        let is_healthy = status.assessment.state == State::Healthy;
+        let target_changed = is_healthy != std::mem::replace(&mut self.is_healthy, is_healthy);
         self.pending_status = Some(Arc::clone(status));
         self.print_status(now, target_changed)
     }
@@ -165,9 +170,9 @@ impl<W: Write + Send> RunView for Lines<W> {
 
     fn end(&mut self, now: Span, summary: &Summary) -> io::Result<()> {
         self.print_status(now, true)?;
-        let level = match summary.at_target {
-            true => Level::INFO,
-            false => Level::WARN,
+        let level = match summary.verdict.state {
+            State::Healthy | State::WarmingUp | State::Suspended => Level::INFO,
+            _ => Level::WARN,
         };
         for line in summary_lines(summary) {
             self.write_line(level, now, &line)?;
@@ -194,12 +199,17 @@ pub fn listen_message(info: &RunInfo) -> Option<String> {
 
 /// Formats the summary of a run as lines of text.
 pub fn summary_lines(summary: &Summary) -> Vec<String> {
-    let target = match (summary.at_target, summary.seconds_to_target) {
-        (true, Some(seconds)) => format!("at target, first reached after {seconds:.1} s"),
-        (false, Some(seconds)) => {
-            format!("not at target at shutdown; first reached it after {seconds:.1} s")
+    let state = summary.verdict.state;
+    let target = match (state, summary.seconds_to_target) {
+        (State::Healthy, Some(seconds)) => format!("at target, first reached after {seconds:.1} s"),
+        (_, Some(seconds)) => format!(
+            "{} at shutdown; first reached its target after {seconds:.1} s",
+            headline(state)
+        ),
+        (State::WarmingUp, None) => {
+            "had all its executors at shutdown, but they had only just started".to_owned()
         }
-        _ => "never reached its target".to_owned(),
+        _ => format!("never reached its target; {} at shutdown", headline(state)),
     };
     let counts = |numbers: &BTreeMap<&str, u64>| match numbers.is_empty() {
         true => "none".to_owned(),
@@ -244,6 +254,11 @@ mod tests {
         let mut status = Status::default();
         status.groups.insert("small".into(), group);
         status.at_target = at_target;
+        status.assessment.state = if at_target {
+            State::Healthy
+        } else {
+            State::Progressing
+        };
         Arc::new(status)
     }
 

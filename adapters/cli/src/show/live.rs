@@ -6,11 +6,13 @@ use super::{
     terminal::{Row, Screen, TextStyle},
 };
 use crate::{escape, messages, streams};
+use evenkeel::core::plan::State;
 use evenkeel::{
     Event, Handle,
     core::{ActionId, Span, Status, input::Shutdown, output::Notice},
 };
 use evenkeel_driver::command::Summary;
+use evenkeel_runtime::verdict::headline;
 use std::{
     collections::{BTreeMap, VecDeque},
     io::{self, Write},
@@ -130,10 +132,10 @@ impl Live {
     }
 
     fn header_row(&self) -> Row {
-        let (state, style) = match (&self.stopping, self.status.at_target) {
+        let (state, style) = match (&self.stopping, self.status.assessment.state) {
             (Some(text), _) => (text.as_str(), TextStyle::Plain),
-            (None, true) => ("at target", GOOD),
-            (None, false) => ("not yet at target", TextStyle::Plain),
+            (None, state @ State::Healthy) => (headline(state), GOOD),
+            (None, state) => (headline(state), TextStyle::Plain),
         };
         let RunInfo { fleet, cluster, .. } = &self.info;
         let now = messages::span(Span(self.now.0 / 1000 * 1000));

@@ -39,17 +39,16 @@ const SCRIPTS: [&str; 12] = [
     include_str!("script/dashboard.js"),
 ];
 
-/// Generates a script with lookup tables that explain unmet reasons, findings and rules, in the
+/// Generates a script with lookup tables that explain findings and rules, in the
 /// same wording as the CLI.
 fn explanations_script() -> String {
-    let [reasons, findings] = explanations::all_explanations().map(BTreeMap::from_iter);
+    let [_, findings] = explanations::all_explanations().map(BTreeMap::from_iter);
     let page::Names {
         rules, meanings, ..
     } = page::Names::default();
     let rules: BTreeMap<_, _> = rules.into_iter().zip(meanings).collect();
     format!(
-        "const UNMET = {};\nconst FINDINGS = {};\nconst RULES = {};\n",
-        json!(reasons),
+        "const FINDINGS = {};\nconst RULES = {};\n",
         json!(findings),
         json!(rules)
     )

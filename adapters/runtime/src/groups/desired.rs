@@ -61,6 +61,8 @@ pub(crate) struct DesiredState {
     pub is_abandoned: bool,
     /// Why the fleet could not start.
     pub failure: Option<RunError>,
+    /// The verdict with which the fleet has ended.
+    pub last_verdict: Option<crate::verdict::VerdictView>,
 }
 
 impl DesiredState {
@@ -84,6 +86,7 @@ impl DesiredState {
             has_explicit_owner: false,
             is_abandoned: false,
             failure: None,
+            last_verdict: None,
         }
     }
 

@@ -1,11 +1,16 @@
 //! The operations on a fleet that only Evenkeel's own front ends need.
 
 use super::Handle;
-use crate::{message::Message, pool_pods::PodRetention};
+use crate::{
+    error::Closed,
+    message::{Message, query},
+    pool_pods::PodRetention,
+};
 use evenkeel_core::{
     ExecutorId, Group, Span,
     fleet::{Event, StandIn},
     output::Notice,
+    verdict::{Fact, Request},
 };
 use evenkeel_port::{
     template::PodTemplate,
@@ -33,6 +38,30 @@ impl Internals<'_> {
     /// Makes the fleet register executors and confirm their drains in place of an engine.
     pub fn stand_in(self, mode: StandIn) {
         let _ = self.send(Message::Event(Event::StandIn(mode)));
+    }
+
+    /// Returns what `request` would do if it were made now, or else why it can have no effect.
+    ///
+    /// # Errors
+    /// The fleet has ended.
+    pub async fn effect(self, request: Request) -> Result<Result<String, String>, Closed> {
+        query(&self.inputs, |reply| Message::Effect(request, reply)).await
+    }
+
+    /// Adds a front end's problem, with its message and its remedy, to the fleet's verdict. `None`
+    /// clears the problem of that name.
+    pub fn set_problem(self, name: &'static str, problem: Option<(&str, &str)>) {
+        let fact = problem.map(|(message, remedy)| Fact::Misconfigured {
+            name: name.into(),
+            message: message.into(),
+            remedy: remedy.into(),
+        });
+        let _ = self.send(Message::Problem(name, fact));
+    }
+
+    /// Returns the verdict with which the fleet has ended, or `None` while it runs.
+    pub fn last_verdict(self) -> Option<crate::verdict::VerdictView> {
+        lock(&self.desired).last_verdict.clone()
     }
 
     /// Returns whether the executors are processes on this machine.

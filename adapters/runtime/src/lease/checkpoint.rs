@@ -1,7 +1,7 @@
 //! The [`Checkpoint`] that one controller passes to the next through an annotation on the
 //! fleet's Lease (LIVE-2).
 
-use evenkeel_core::input::Checkpoint;
+use evenkeel_core::{display::excerpt, input::Checkpoint};
 use evenkeel_port::Lease;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -13,6 +13,9 @@ const MEMORY_ANNOTATION: &str = "evenkeel.dev/memory";
 /// Maximum size of the annotation. The API server allows 256 KiB of annotations per object, and
 /// other clients may use some of that.
 const MAX_ANNOTATION_BYTES: usize = 64 << 10;
+
+/// Maximum number of characters that are saved of a failure's message.
+const MAX_MESSAGE_CHARS: usize = 500;
 
 /// Returns the checkpoint that the fleet's previous controller saved in `lease` (LIVE-2).
 #[must_use]
@@ -47,6 +50,10 @@ pub(crate) fn save_checkpoint(
         at: wall,
         memory: memory.clone(),
     };
+    for failure in &mut stored.memory.causes {
+        let shorten = |text: &str| excerpt(&failure.cause, text, MAX_MESSAGE_CHARS).into();
+        failure.message = failure.message.as_deref().map(shorten);
+    }
     while let Ok(text) = serde_json::to_string(&stored) {
         if text.len() <= MAX_ANNOTATION_BYTES {
             annotations.insert(MEMORY_ANNOTATION.to_owned(), text);
@@ -56,12 +63,16 @@ pub(crate) fn save_checkpoint(
     }
 }
 
-/// Shrinks the checkpoint by dropping the older half of the failures. If there are no failures,
-/// drops half of the removals, of the backoffs and of the per-group state instead.
+/// Shrinks the checkpoint. It first drops the causes after the first, which no decision needs, and
+/// then the older half of the failures. If there are no failures, it drops half of the removals, of the
+/// backoffs and of the per-group state instead.
 fn halve(memory: &mut Checkpoint) {
+    if memory.causes.len() > 1 {
+        return memory.causes.truncate(memory.causes.len() / 2);
+    }
     let lists = [&mut memory.failures, &mut memory.startup_failures];
     if lists.iter().all(|list| list.is_empty()) {
-        memory.asleep = None;
+        (memory.asleep, memory.causes) = (None, Vec::new());
         let half = memory.removals.len() / 2;
         let kept = std::mem::take(&mut memory.removals).into_iter();
         memory.removals = kept.take(half).collect();

@@ -4,7 +4,6 @@ use super::pool_waits::Waiting;
 use crate::{
     diagnostic::{Diagnostic, Operation},
     status::{Blocked, BlockedReason, FailingOperation, GroupView, ReasonView},
-    status_lines,
     variant_names::error_name,
 };
 use evenkeel_core::{
@@ -12,6 +11,7 @@ use evenkeel_core::{
     input::Failure,
     output::{Action, Notice},
     plan::{Class, Reason, Unmet},
+    verdict::Fact,
 };
 use std::collections::BTreeMap;
 
@@ -38,26 +38,17 @@ struct Backoff {
 #[derive(Debug, Default)]
 pub(crate) struct BlockTracker {
     backoffs: BTreeMap<Group, Backoff>,
-    /// The cause of each group's most recent failure.
-    last_failures: BTreeMap<Group, String>,
+    /// A description of the driver that has most recently held the Lease instead of this one.
+    pub lease_holder: Option<String>,
     /// The error and the message of each failing operation.
     failing: BTreeMap<Operation, (Failure, String)>,
 }
 
 impl BlockTracker {
-    /// Records backoffs and failures.
+    /// Records backoffs.
     pub fn on_notice(&mut self, notice: &Notice, snapshot: &Snapshot) {
-        match notice {
-            Notice::Backoff { group, until } => self.on_backoff(group, *until, snapshot.now()),
-            Notice::Lost {
-                executor, cause, ..
-            } if cause.is_failure() => {
-                if let Some(executor) = snapshot.executor(*executor) {
-                    let group = executor.group().clone();
-                    self.last_failures.insert(group, status_lines::cause(cause));
-                }
-            }
-            _ => {}
+        if let Notice::Backoff { group, until } = notice {
+            self.on_backoff(group, *until, snapshot.now());
         }
     }
 
@@ -102,13 +93,9 @@ impl BlockTracker {
             Diagnostic::OperationRecovered { operation, .. } => {
                 self.failing.remove(operation);
             }
+            Diagnostic::StandingBy { holder } => self.lease_holder = Some(holder.clone()),
             _ => {}
         }
-    }
-
-    /// Forgets the failures of a removed group.
-    pub fn remove_group(&mut self, group: &Group) {
-        self.last_failures.remove(group);
     }
 
     /// Returns the operations that are currently failing.
@@ -120,6 +107,15 @@ impl BlockTracker {
                 message: message.clone(),
             };
         self.failing.iter().map(view).collect()
+    }
+
+    /// Returns the failing operations as facts for the verdict.
+    pub fn facts(&self) -> Vec<Fact> {
+        let fact = |(failure, message): &(Failure, String)| Fact::RequestsFail {
+            failure: failure.clone(),
+            message: message.as_str().into(),
+        };
+        self.failing.values().map(fact).collect()
     }
 
     /// Returns the errors that keep the controller from acting, each with the category that it
@@ -178,8 +174,7 @@ impl BlockTracker {
         };
         if blocked.reason == BlockedReason::Halted && cluster_message(view, Unmet::Halted).is_none()
         {
-            let cause = self.last_failures.get(group).map(String::as_str);
-            blocked.message = with_detail(&blocked.message, cause);
+            blocked.message = with_detail(&blocked.message, last_cause(view));
         }
         Some(blocked)
     }
@@ -205,8 +200,7 @@ impl BlockTracker {
             0 => BlockedReason::Backoff,
             _ => BlockedReason::ProbeFailed,
         };
-        let cause = cluster_message(view, Unmet::BackingOff)
-            .or_else(|| self.last_failures.get(group).map(String::as_str));
+        let cause = cluster_message(view, Unmet::BackingOff).or_else(|| last_cause(view));
         Some(Blocked {
             since: Some(backoff.since),
             until: Some(backoff.next_probe),
@@ -244,6 +238,10 @@ fn by_hold(reason: &ReasonView, view: &GroupView) -> Option<Blocked> {
 fn cluster_message(view: &GroupView, unmet: Unmet) -> Option<&str> {
     let messages = view.unmet.get(&unmet)?.says.iter();
     Some(&messages.min_by_key(|message| message.executors > 0)?.says)
+}
+
+fn last_cause(view: &GroupView) -> Option<&str> {
+    Some(&view.verdict.as_ref()?.last_failure.as_ref()?.cause)
 }
 
 fn with_detail(summary: &str, detail: Option<&str>) -> String {

@@ -5,7 +5,7 @@ use crate::variant_names::variant_name;
 use evenkeel_core::{
     Group, Name, Status,
     output::{Cause, Notice},
-    plan::{GroupStatus, Unmet},
+    plan::{Assessment, GroupStatus, State, Unmet},
 };
 use metrics::{Label, counter, describe_counter, describe_gauge, gauge};
 use std::{collections::BTreeMap, sync::Arc};
@@ -46,6 +46,8 @@ pub(crate) struct Meter {
     /// The last recorded status. Gauges for entries that are missing from a newer status are set to
     /// 0.
     last: Arc<Status>,
+    /// The last recorded assessment of each group.
+    groups: BTreeMap<Group, Assessment>,
     /// The last recorded request counts, by verb.
     sent: BTreeMap<&'static str, u64>,
 }
@@ -58,6 +60,7 @@ impl Meter {
         let meter = Self {
             fleet: namespace.into_iter().chain([fleet]).collect(),
             last: Arc::default(),
+            groups: BTreeMap::new(),
             sent: BTreeMap::new(),
         };
         // Export every counter at 0. Prometheus cannot see the increase with which a series first
@@ -117,6 +120,7 @@ impl Meter {
         }
         gauge!("evenkeel_at_target", self.labels(&[])).set(if status.at_target { 1 } else { 0 });
         gauge!("evenkeel_findings", self.labels(&[])).set(float(status.findings.len() as u64));
+        self.record_verdict(None, self.last.assessment, status.assessment);
         let empty = GroupStatus::default();
         for (group, previous, current) in status.changes_since(&self.last) {
             if previous.is_none() {
@@ -150,6 +154,35 @@ impl Meter {
         self.last = status.clone();
     }
 
+    /// Updates the verdicts of the groups whose assessments have changed.
+    pub(crate) fn record_groups(
+        &mut self,
+        changes: impl Iterator<Item = (Group, Option<Assessment>)>,
+    ) {
+        for (group, now) in changes {
+            let before = match now {
+                Some(now) => self.groups.insert(group.clone(), now),
+                None => self.groups.remove(&group),
+            };
+            let [before, now] = [before, now].map(Option::unwrap_or_default);
+            self.record_verdict(Some(&group), before, now);
+        }
+    }
+
+    /// Moves the value 1 to the series of the new assessment, unless that is unknown.
+    fn record_verdict(&self, group: Option<&Group>, before: Assessment, now: Assessment) {
+        let name = group.map_or("evenkeel_verdict", |_| "evenkeel_group_verdict");
+        for (assessment, value) in [(before, 0), (now, 1)] {
+            if before != now && assessment.state != State::Unknown {
+                let state = variant_name(&assessment.state);
+                let action = variant_name(&assessment.action);
+                let mut labels = self.labels(group.map(|it| ("group", &**it)).as_slice());
+                labels.extend([Label::new("state", state), Label::new("action", action)]);
+                gauge!(name, labels).set(value);
+            }
+        }
+    }
+
     /// Updates the counters from the total number of requests sent to the cluster.
     pub(crate) fn record_requests(&mut self, sent: BTreeMap<&'static str, u64>) {
         if sent == self.sent {
@@ -171,6 +204,8 @@ impl Meter {
         let mut empty = Status::default();
         empty.at_target = true;
         self.record_status(&Arc::new(empty));
+        let groups = Vec::from_iter(self.groups.keys().map(|group| (group.clone(), None)));
+        self.record_groups(groups.into_iter());
     }
 }
 
@@ -188,6 +223,8 @@ evenkeel_halts_total Times the failure budget was exhausted
 evenkeel_api_requests_total Requests sent to the cluster, by verb
 ";
 const GAUGES: &str = "
+evenkeel_verdict 1 for the fleet's current state, and for whether a person has to act
+evenkeel_group_verdict 1 for each group's current state, and for whether a person has to act
 evenkeel_at_target 1 while every group is at its target
 evenkeel_findings Number of current findings (detected problems)
 evenkeel_executors_desired Each group's target

@@ -21,6 +21,7 @@ use evenkeel_core::{
     observed::{ClusterMetric, Input, Outcome, Refusal, Report},
     output::{Action, Cause, Notice},
     plan::{Class, GroupStatus, Reason, Unmet},
+    verdict::Fact,
 };
 use evenkeel_port::{
     Cluster,
@@ -160,9 +161,36 @@ impl PendingReasons {
         }
     }
 
+    /// Returns the failing operations as facts for the verdict.
+    pub fn request_facts(&self) -> Vec<Fact> {
+        lock(&self.state).blocks.facts()
+    }
+
+    /// Returns the waits for pools as facts for the verdict.
+    pub fn pool_facts(&self, snapshot: &Snapshot, now: Time) -> Vec<Fact> {
+        let waits = lock(&self.state).pool_waits.by_group(snapshot, now);
+        waits
+            .into_iter()
+            .map(|(group, it)| it.fact(group))
+            .collect()
+    }
+
+    /// Returns a description of the driver that has most recently held the Lease instead of this one.
+    pub fn lease_holder(&self) -> Option<String> {
+        lock(&self.state).blocks.lease_holder.clone()
+    }
+
     /// See [`BlockTracker::obstacle`].
     pub fn obstacle(&self, group: &Group, view: &GroupView, since: Time) -> Option<Blocked> {
         lock(&self.state).blocks.obstacle(group, view, since)
+    }
+
+    /// Returns the server's latest message about the group's creates of this category.
+    pub fn refusal(&self, group: &Group, unmet: Unmet) -> Option<String> {
+        lock(&self.state)
+            .refused
+            .get(&(group.clone(), unmet))
+            .cloned()
     }
 
     /// Records the server's message if a create was rejected.
@@ -243,11 +271,6 @@ impl PendingReasons {
             }
             None => {}
         }
-    }
-
-    /// Forgets the failures of a removed group.
-    pub fn remove_group(&self, group: &Group) {
-        lock(&self.state).blocks.remove_group(group);
     }
 
     /// Clears the recorded rejections and failures of groups that have reached their target.

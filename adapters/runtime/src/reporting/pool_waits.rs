@@ -1,7 +1,7 @@
 //! Tracks the executors that are `evenkeel hire` processes and still wait for their pool.
 
 use crate::status::{Blocked, BlockedReason, PoolWait};
-use evenkeel_core::{ExecutorId, Group, Snapshot, Span, Time};
+use evenkeel_core::{ExecutorId, Group, Snapshot, Span, Time, verdict::Fact};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The reason that `evenkeel hire` reports while the pool does not respond.
@@ -46,6 +46,16 @@ pub(crate) struct Waiting {
 }
 
 impl Waiting {
+    /// Returns the wait as a fact for the verdict.
+    pub fn fact(self, group: Group) -> Fact {
+        Fact::PoolWait {
+            group,
+            executors: self.view.executors,
+            has_timed_out: self.has_timed_out,
+            message: self.view.message.into(),
+        }
+    }
+
     /// Returns the block of a group that has only these executors.
     pub fn blocked(&self) -> Blocked {
         let reason = match self.view.reason == UNREACHABLE {

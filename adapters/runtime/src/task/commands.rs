@@ -114,7 +114,7 @@ impl Task {
                 self.pending_reasons.clear_converged_groups(&status);
                 self.pending_reasons
                     .update_queued(self.controller().snapshot());
-                self.status.publish(self.fleet.status());
+                self.publish_status(true);
             }
             Output::Execute { .. } | Output::Finished => {}
         }

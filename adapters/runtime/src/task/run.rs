@@ -30,6 +30,7 @@ impl Task {
                 }
                 self.flush_record();
                 self.meter.record_status(&self.status.get());
+                (self.meter).record_groups(self.verdicts.tracker.take_changes());
                 self.meter.record_requests(inspect(&*self.cluster).calls());
             }
             let wakeup = match needs_renewal {
@@ -39,6 +40,7 @@ impl Task {
             slice.begin_step();
             if let ControlFlow::Break(result) = self.on_wakeup(wakeup) {
                 self.flush_record();
+                self.save_last_verdict();
                 self.meter.record_requests(inspect(&*self.cluster).calls());
                 self.meter.reset_gauges();
                 return result;
@@ -95,7 +97,6 @@ impl Task {
             if self.fleet.controller().status().groups.contains_key(&group) {
                 continue;
             }
-            self.pending_reasons.remove_group(&group);
             if !desired.groups.contains_key(&group) && !desired.initial_groups.contains(&group) {
                 desired.requests_mut().remove_group(&group);
                 self.diagnostics.remove_group(&group);
@@ -136,14 +137,23 @@ impl Task {
             Message::WatchOpened => {
                 let diagnostic = self.diagnostics.on_watch_opened();
                 self.emit_diagnostics(diagnostic);
+                self.publish_status(false);
+            }
+            Message::Problem(name, fact) => {
+                self.verdicts.problems.remove(name);
+                self.verdicts.problems.extend(fact.map(|it| (name, it)));
+                self.publish_status(false);
+            }
+            Message::Effect(request, reply_tx) => {
+                drop(reply_tx.send(request.effect(self.controller())));
             }
             Message::FlushTargets(waiter) => self.target_saver.add_waiter(waiter),
             Message::Snapshot(reply_tx) => {
                 drop(reply_tx.send(self.controller().snapshot().clone()))
             }
             Message::SnapshotAndStatus(reply_tx) => {
-                let status = self.fleet.status();
-                drop(reply_tx.send((self.controller().snapshot().clone(), status)));
+                let (verdicts, status) = (self.current_verdicts(), self.fleet.status());
+                drop(reply_tx.send((self.controller().snapshot().clone(), status, verdicts)));
             }
             Message::Flight(reply_tx) => {
                 let flight = self.recorder.buffer.as_ref().map(RecordBuffer::flight);

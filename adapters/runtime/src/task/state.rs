@@ -1,6 +1,6 @@
 //! The state of a fleet's task, and how it publishes its status and events.
 
-use super::{target_saver::TargetSaver, write_permit::WritePermits};
+use super::{target_saver::TargetSaver, verdicts::VerdictState, write_permit::WritePermits};
 use crate::{
     clock::Clock,
     credentials::Credentials,
@@ -75,6 +75,7 @@ pub(crate) struct Task {
     /// The lists and watches in flight, which `Output::Close` can abort.
     pub streams: BTreeMap<RequestId, AbortHandle>,
     pub diagnostics: DiagnosticTracker,
+    pub verdicts: VerdictState,
     pub meter: Meter,
     pub pending_reasons: PendingReasons,
 }
@@ -109,14 +110,6 @@ impl Task {
 
     pub(super) fn request_timeout(&self) -> Duration {
         Duration::from_millis(self.controller().config().growing.request_timeout.0)
-    }
-
-    /// Publishes a change of the reasons or the problems, for which the controller emits no status.
-    pub(super) fn refresh_status(&self) {
-        let (current, published) = (self.fleet.status(), self.status.get());
-        if !Arc::ptr_eq(&current, &published) && current != published {
-            self.status.publish(current);
-        }
     }
 
     pub(super) fn flush_record(&mut self) {

@@ -39,7 +39,7 @@ impl Task {
                 None => break,
             }
         }
-        self.refresh_status();
+        self.publish_status(false);
         let diagnostics = self.diagnostics.after_step(self.fleet.controller());
         self.emit_diagnostics(diagnostics);
         if self.fleet.has_owner()

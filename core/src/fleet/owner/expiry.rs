@@ -457,6 +457,11 @@ impl Expiry {
         )
     }
 
+    /// Returns when the cluster deletes the executors unless their timer is extended, if that is known.
+    pub fn deleted_at(&self) -> Option<Time> {
+        self.attachment.as_ref()?.deleted_at
+    }
+
     pub fn is_expiring(&self) -> bool {
         self.attachment.as_ref().is_some_and(|it| it.is_reported)
     }

@@ -11,6 +11,7 @@ use crate::{
     observed::{Denial, Refusal},
     plan::Problem,
     types::{Span, Time},
+    verdict::Fact,
 };
 use serde::Serialize;
 use std::mem::{Discriminant, discriminant};
@@ -332,5 +333,15 @@ impl Ownership {
         let is_expiring = self.timers().is_some_and(|it| it.expiry.is_expiring());
         let expiring = is_expiring.then_some(Problem::ExecutorsExpiring);
         self.current.problems().chain(expiring)
+    }
+
+    /// Returns the problems with their deadlines, and whether a reported lack of a timer persists.
+    pub fn facts(&self) -> impl Iterator<Item = Fact> {
+        let problems = self.problems().map(|problem| {
+            let timers = (self.timers()).filter(|_| problem == Problem::ExecutorsExpiring);
+            Fact::Owner(problem, timers.and_then(|it| it.expiry.deleted_at()))
+        });
+        let is_reported = self.problem.is_some_and(|(_, due)| due.is_none());
+        problems.chain(is_reported.then_some(Fact::NoTimer))
     }
 }

@@ -182,5 +182,6 @@ fn evidence(view: &PodView) -> Evidence {
         message: view.message.clone(),
         disruption: view.disruption.clone(),
         exit_code,
+        cut: None,
     }
 }

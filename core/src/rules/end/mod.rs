@@ -1,6 +1,7 @@
 //! END-1 to END-4: ends each executor once, with one cause, and then stops tracking it.
 
 pub(crate) mod cause;
+mod cut;
 pub(crate) mod early;
 
 use crate::{
@@ -46,13 +47,16 @@ impl<S: Scope> Reducer<'_, S> {
         if executor.has_ended() {
             return;
         }
-        let has_timed_out = executor.worker().service.has_timed_out;
+        let (has_timed_out, cut) = (executor.worker().service.has_timed_out, executor.cut());
         let termination_reason = executor
             .termination_reason
             .get_or_insert_with(|| TerminationReason::unobserved(Cause::DeletedByOther, None));
         if has_timed_out {
             let evidence = &mut Arc::make_mut(termination_reason).evidence;
             Arc::make_mut(evidence).reason = Some(BUSY_TIMEOUT.into());
+        }
+        if cut.is_some() {
+            Arc::make_mut(&mut Arc::make_mut(termination_reason).evidence).cut = cut;
         }
         let cause = termination_reason.cause.clone();
         let was_wanted = matches!(executor.lifecycle, Lifecycle::Wanted);

@@ -3,7 +3,7 @@
 
 use crate::{
     config::{Config, FailureConfig},
-    input::{BackoffCheckpoint, Checkpoint},
+    input::{BackoffCheckpoint, Checkpoint, LastFailure},
     output::Notice,
     plan::WakeReason,
     reconcile::Planner,
@@ -12,7 +12,7 @@ use crate::{
 };
 use im::Vector;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc};
 
 /// Minimum number of replacements that the rate limit allows per `backoff_first`.
 const MIN_REPLACEMENTS: u64 = 10;
@@ -36,6 +36,9 @@ pub(crate) struct Startup {
     /// The probe that ended the last backoff, until it ends itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     healthy_probe: Option<HealthyProbe>,
+    /// The group's most recent failure of any kind.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_failure: Option<Arc<LastFailure>>,
 }
 
 /// A probe that has ended a backoff.

@@ -2,11 +2,12 @@
 
 use crate::{
     config::{Config, FailurePolicy},
-    input::Checkpoint,
+    input::{Checkpoint, LastFailure},
     types::{Group, Moment, Span, Time},
 };
 use im::Vector;
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// Number of recent failures that are kept even if the budget needs fewer. It is also the maximum
 /// number saved in a checkpoint.
@@ -24,9 +25,17 @@ pub(crate) struct FailureBudget {
     pub halted: bool,
     #[serde(rename = "halted_told")]
     pub halt_reported: bool,
+    /// The latest failure during the halt. It outlasts its group and the failure window.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<Arc<LastFailure>>,
 }
 
 impl FailureBudget {
+    /// Returns the failure that explains the current halt.
+    pub fn halt_cause(&self) -> Option<&Arc<LastFailure>> {
+        self.cause.as_ref().filter(|_| self.halted)
+    }
+
     /// Removes one failure that is at least `window` old, and returns its group.
     pub fn expire_one(&mut self, now: Time, window: Option<Span>) -> Option<Group> {
         if self.failures.is_empty() && self.exempt.is_empty() {
@@ -59,6 +68,7 @@ impl FailureBudget {
             failures: failures.collect(),
             halted,
             halt_reported: self.halt_reported && halted,
+            cause: (memory.causes.first().filter(|_| halted).cloned()).map(Arc::new),
             ..Self::default()
         };
     }

@@ -277,6 +277,25 @@ impl Reducer<'_> {
         self.retry_oldest_refused(group, retry_at);
     }
 
+    /// Ends the active holds of all groups, and makes their refused creates due. Each group still
+    /// starts with a single create.
+    pub(super) fn end_holds(&mut self) {
+        let now = self.now;
+        for group in keys_where(self.groups.iter(), |_, it| it.active_hold(now).is_some()) {
+            self.groups.change(&group, |state| {
+                (state.hold.iter_mut()).for_each(|hold| hold.until = now);
+            });
+            for id in self.member_ids(&group) {
+                self.change(id, |_, executor| {
+                    let is_refused = matches!(executor.write.failed_create(), Some((_, false)));
+                    if is_refused && let Write::Retry { at, .. } = &mut executor.write {
+                        *at = now.min(*at);
+                    }
+                });
+            }
+        }
+    }
+
     /// Moves the retry of one of the group's refused creates forward to `retry_at`.
     pub(crate) fn retry_oldest_refused(&mut self, group: &Group, retry_at: Time) {
         if let Some(oldest) = self.oldest_refused(group, retry_at) {

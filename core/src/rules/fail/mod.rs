@@ -13,11 +13,13 @@ use self::{
 };
 use crate::{
     config::{Config, EngineMode},
+    input::LastFailure,
     observed::PodView,
     output::{Cause, Why},
     snapshot::{Executor, GroupState, Lifecycle, Reducer, Scope},
     types::{ExecutorId, Group, Span},
 };
+use std::sync::Arc;
 
 /// FAIL-1: how long a fleet that has never worked may keep failing.
 const FIRST_START_TIMEOUT: Span = Span::seconds(60);
@@ -68,6 +70,7 @@ impl<S: Scope> Reducer<'_, S> {
         let is_exempt = !executor.policy(self.config).counts_failures();
         if cause.is_failure() {
             self.count_failure(&group, cause, on_failing_node || is_exempt);
+            self.remember_failure(id, executor, cause);
         }
         let (failing, now) = (&self.config.failing, self.now);
         // An outdated executor shows nothing about the current template.
@@ -174,6 +177,24 @@ impl<S: Scope> Reducer<'_, S> {
         }
     }
 
+    /// Keeps a failure as the explanation of the group's state, and of a halt.
+    fn remember_failure(&mut self, id: ExecutorId, executor: &Executor, cause: &Cause) {
+        let reason = executor.termination_reason.as_ref();
+        let failure = Arc::new(LastFailure {
+            group: executor.group.clone(),
+            executor: id,
+            cause: cause.clone(),
+            message: reason.and_then(|it| it.evidence.message.clone()),
+            at: Some(self.now),
+        });
+        if self.budget.halted {
+            self.budget.cause = Some(failure.clone());
+        }
+        (self.groups).change(&executor.group, |state| {
+            state.startup.last_failure = Some(failure);
+        });
+    }
+
     fn count_failure(&mut self, group: &Group, cause: &Cause, is_exempt: bool) {
         let (limit, now) = (self.max_failures(), self.now);
         self.groups.change(group, |state| state.failures += 1);
@@ -249,7 +270,7 @@ impl<S: Scope> Reducer<'_, S> {
         (self.budget.halted, self.budget.halt_reported) = (false, false);
     }
 
-    /// FAIL-1: lifts the halt at the engine's request and forgets all failures.
+    /// FAIL-1: lifts the halt and forgets the failures that count against the budget.
     pub(crate) fn resume(&mut self) {
         self.budget = FailureBudget::default();
         self.change_groups(|_, state| state.failures = 0);
@@ -294,6 +315,16 @@ impl GroupState {
 }
 
 impl Reducer<'_> {
+    /// FAIL-1: resumes the fleet at the engine's request. Whoever asks has probably corrected the
+    /// cause, so every group tries again now.
+    pub(crate) fn resume_and_retry(&mut self) {
+        self.resume();
+        if self.config.retries_on_resume() {
+            self.change_groups(|_, state| state.forget_template_failures());
+            self.end_holds();
+        }
+    }
+
     /// FAIL-2: clears backoff probes of an earlier incarnation whose executors no longer exist.
     pub(crate) fn clear_missing_probes(&mut self) {
         let executors = &self.executors;

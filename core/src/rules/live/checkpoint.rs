@@ -2,7 +2,7 @@
 
 use crate::{
     config::Config,
-    input::{Checkpoint, DesiredGroup, Grant, GroupCheckpoint},
+    input::{Checkpoint, DesiredGroup, Grant, GroupCheckpoint, LastFailure},
     rules::{
         cost::UsageMeter,
         fail::backoff::{Backoff, StartupFingerprint},
@@ -14,7 +14,7 @@ use crate::{
     types::{Group, Moment, Span, Time},
 };
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, mem::take};
+use std::{collections::BTreeMap, mem::take, sync::Arc};
 
 /// Changes whenever the content of [`Snapshot::checkpoint`] changes, ignoring the ages of failures
 /// and backoffs.
@@ -32,10 +32,18 @@ impl Snapshot {
     pub(crate) fn checkpoint(&self, config: &Config) -> Checkpoint {
         let snapshot = self.indexed(config);
         let mut checkpoint = self.budget.checkpoint(self.now);
+        let mut causes = Vec::from_iter(self.budget.halt_cause());
         for (group, state) in snapshot.groups_in(GroupSet::Saved) {
             let startup = &state.startup;
             startup.save(self.now, &config.failing, group, &mut checkpoint);
+            causes.extend(startup.backoff.and(startup.last_failure.as_ref()));
         }
+        causes.dedup();
+        let causes = causes.into_iter().filter(|_| config.saves_causes());
+        checkpoint.causes = Vec::from_iter(causes.map(|failure| LastFailure {
+            at: None,
+            ..LastFailure::clone(failure)
+        }));
         snapshot.save_groups(config, &mut checkpoint);
         checkpoint
     }
@@ -170,6 +178,11 @@ impl Reducer<'_> {
         for (group, backoff) in &memory.backoffs {
             let startup = &mut self.groups.get_or_new(group).startup;
             startup.backoff = Some(Backoff::restore(now, backoff));
+        }
+        for failure in &memory.causes {
+            if let Some(state) = self.groups.get_mut(&failure.group) {
+                state.startup.last_failure = Some(Arc::new(failure.clone()));
+            }
         }
         self.snapshot.restore_groups(self.config, memory);
         // If the fleet is suspended as idle here but not in the checkpoint, use empty saved

@@ -214,6 +214,7 @@ impl<S: Scope> Reducer<'_, S> {
             executor.observe_reporters(self.now, view);
         }
         let transition = self.classify_transition(executor, view);
+        executor.record_forced_exit(self.config, self.now, view);
         self.store_view(executor, view, &transition);
         if transition.has_lost_container {
             self.replace_damaged_worker(executor, view);

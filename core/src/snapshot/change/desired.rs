@@ -44,7 +44,7 @@ impl Reducer<'_> {
             self.end_retention();
         }
         if change.resume_after_halt {
-            self.resume();
+            self.resume_and_retry();
         }
         let mut ids = match before == (self.desired_known, self.suspended, self.shutdown) {
             true => changed.iter().flat_map(|it| self.member_ids(it)).collect(),

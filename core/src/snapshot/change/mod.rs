@@ -209,7 +209,8 @@ impl<S: Scope> Reducer<'_, S> {
         self.inherit_task(executor);
         executor.apply_worker_transitions(self.config, self.now);
         let drain_ends_at = drain_ends_at(self.config, executor);
-        if drain_ends_at.is_some_and(|ends| ends <= self.now) {
+        if let Some(at) = drain_ends_at.filter(|ends| *ends <= self.now) {
+            executor.record_drain_timeout(self.config, at);
             executor.lifecycle.finish_drain();
             if executor.policy(self.config).tracks_workers() {
                 executor.extra_mut().worker.service.has_timed_out = true;

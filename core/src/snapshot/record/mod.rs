@@ -9,7 +9,7 @@ pub(crate) use self::{lifecycle::*, pod::*, write::*};
 use crate::{
     config::{Config, EngineMode},
     input::{Grant, MemoryView},
-    output::Cause,
+    output::{Cause, Cut},
     plan::Class,
     rules::{
         service::reporters::Reporters,
@@ -165,6 +165,9 @@ pub(crate) struct Extra {
     /// SPOT: the earliest time at which the cluster is known to end the executor.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ends_by: Option<Time>,
+    /// END-1: the deadline that has passed while the executor may have had a task.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cut: Option<Cut>,
     /// POOL: until when the finished pod stays, unless its log is in use.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retained_until: Option<Time>,
