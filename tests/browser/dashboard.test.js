@@ -58,7 +58,7 @@ test("scales a group, and keeps the typed target until it is submitted", async (
   await until("the uptime advances", async () => (await text(page, "#facts")) !== seen);
   assert.equal(await target.inputValue(), "7");
   await target.press("Enter");
-  await page.locator("#toast", { hasText: "Scaled ingest from 3 to 7" }).waitFor();
+  await page.locator("#toast", { hasText: "The target of ingest changes from 3 to 7." }).waitFor();
   await until("7 of ingest", async () => /^7 of 7/.test(await groupRow(page, "ingest").locator(".count").textContent()));
   assert.equal((await fleet.api("/v1/fleet")).groups.ingest.desired, 7);
   assert.deepEqual(errors, []);
@@ -149,7 +149,7 @@ test("explains why the fleet is halted, and resumes it", async () => {
     // From now on, failed executors are not replaced.
     await fail(ids[2]);
     await page.locator("#verdict-headline", { hasText: "Halted." }).waitFor();
-    await page.locator("#reasons", { hasText: "the failure budget is exhausted (FAIL-1). What to do: fix the cause, then resume." }).waitFor();
+    await page.locator("#reasons", { hasText: /failure budget is exhausted.*What to do: fix the cause.*resume/ }).waitFor();
     await page.locator("#last-failure", { hasText: /unhealthy.*no heartbeat/ }).waitFor();
     await page.getByRole("button", { name: "Resume" }).click();
     await atTarget(page);

@@ -105,23 +105,27 @@ groups: {one: {target: 3, image: worker}, two: {target: 2, image: worker}}
 simulation: {start: 500ms, crash_rate: 60/min}
 `;
 
-function call(program, dir, ...args) {
+function call(program, dir, args, statuses = [0]) {
   const { status, stderr } = spawnSync(program, args, { cwd: dir, encoding: "utf8" });
-  assert.equal(status, 0, stderr);
+  assert(statuses.includes(status), `status ${status}: ${stderr}`);
 }
+
+const reportDirs = [];
+process.once("exit", () => reportDirs.forEach((dir) => rmSync(dir, { recursive: true, force: true })));
 
 // Generates a report file from a simulator test case, or from a new flight record of `fleet` if `what` is "flight". `change` may
 // modify the embedded data. Returns the file's URL and the data.
 export function report(what, change = () => {}, fleet = FLIGHT) {
   const dir = mkdtempSync(join(tmpdir(), "evenkeel-report-"));
-  process.once("exit", () => rmSync(dir, { recursive: true, force: true }));
+  reportDirs.push(dir);
   const file = join(dir, "page.html");
   if (what === "flight") {
     writeFileSync(join(dir, "fleet.yaml"), fleet);
-    call(command(), dir, "run", "fleet.yaml", "--record", "flight.jsonl");
-    call(command(), dir, "report", "flight.jsonl", "-o", file);
+    // The status is 1 if the fleet was not at its target.
+    call(command(), dir, ["run", "fleet.yaml", "--record", "flight.jsonl"], [0, 1]);
+    call(command(), dir, ["report", "flight.jsonl", "-o", file]);
   } else {
-    call(locate("evenkeel-sim", "EVENKEEL_SIM", built("evenkeel-sim")), project, "report", what, "-o", file);
+    call(locate("evenkeel-sim", "EVENKEEL_SIM", built("evenkeel-sim")), project, ["report", what, "-o", file]);
   }
   const [before, json, after] = readFileSync(file, "utf8").split(/(?<=id="data"[^>]*>)([^<]*)/);
   const data = JSON.parse(json);

@@ -109,7 +109,7 @@ test("shows the output and the termination of a process", async () => {
 
 test("shows the end of a failed process's output, line by line", () => withDashboard(browser, CRASHING, {}, async (_, page) => {
   const end = /module 60\nTraceback\nKeyError: DATABASE_URL\s*$/;
-  assert.match(await page.locator("#notices li", { hasText: "lost 1-1" }).innerText(), end);
+  assert.match(await page.locator("#notices li", { hasText: "lost 1-1" }).innerText(), /^\S+\s+lost 1-1: app_failed.*KeyError: DATABASE_URL$/);
   await openExecutor(page, "1-1");
   for (const selector of ["#detail .evidence", "#verdict .evidence"]) {
     const evidence = page.locator(selector);

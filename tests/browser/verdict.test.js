@@ -14,7 +14,7 @@ const fakeFleet = (config = "engine: none, healthy_after: 100ms") => `
 fleet: ledger
 cluster: fake
 config: {${config}}
-groups: {workers: {target: 3, image: worker, idle_timeout: 0s}}
+groups: {workers: {target: 3, image: worker}}
 simulation: {start: 100ms, stop: 50ms}
 `;
 
@@ -85,7 +85,7 @@ async function bannerInHistory(fleet) {
 const REMOVALS = {
   released: async (fleet, page) => {
     await openExecutor(page, "1-1");
-    assert.match(await responseTo(page, () => confirm(page, "Release")), /task/);
+    assert.match(await responseTo(page, () => confirm(page, "Release")), /without a time limit/);
     await register(fleet, 4);
   },
   rolled: async (fleet, page) => {
@@ -118,7 +118,10 @@ test("a rollout whose executors all crash is failing", () => withHealthyFleet(pr
   assert.match(await page.title(), /^✕/);
   assert.deepEqual(await accessibilityViolations(page), []);
   assert.match(await bannerInHistory(fleet), /^broken: ✕ Failing.*next attempt at \d\d:\d\d.*exit code 3/s);
-  assert.match(await responseTo(page, () => scale(page, 5)), /back/);
+  assert.match(await responseTo(page, () => scale(page, 5)), /backing off/);
+  rmSync(join(fleet.dir, "workers.broken"));
+  await responseTo(page, () => button(page, "Resume").click());
+  await showsVerdict(fleet, page, GREEN, /5 of 5/);
 }));
 
 test("a fleet at its target is not green once it has used up its executor hours", () =>
@@ -144,16 +147,18 @@ test("a suspension is visible at a target of 0, and in the history", () => withH
 }));
 
 test("a shutdown is shown from its wait for tasks to its end, and refuses to scale", () => withBusyFleet(async (fleet, page) => {
+  await openExecutor(page, "1-1");
   fleet.stop();
   assert.doesNotMatch(await showsVerdict(fleet, page, AMBER, /Shutting down/, /task/, /no time limit/), /ready/);
   assert.equal(await button(page, "Suspend").count(), 0);
+  assert.match(await bannerInHistory(fleet), /Shutting down\./);
   assert.match(await responseTo(page, () => scale(page, 5)), /shutting down/);
   assert.equal(await page.locator("#toast").getAttribute("data-failed"), "true");
 
   await fleet.api("/v1/executors", "POST", { drained: await executorIds(fleet) });
   await page.locator("#verdict-headline", { hasText: "Stopped." }).waitFor();
   for (let polls = 0; polls < 2; polls += 1) await page.waitForEvent("requestfailed");
-  assert.doesNotMatch(await page.locator("body").innerText(), /No response|still|Scale/);
+  assert.doesNotMatch(await page.locator("body").innerText(), /No response|still|Scale|Kill/);
   assert.deepEqual(await accessibilityViolations(page), []);
 }));
 

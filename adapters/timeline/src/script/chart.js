@@ -171,7 +171,7 @@ function labelGroup(row, y) {
   label(group.name, y + 13, colors.ink, `bold ${FONT}`);
   const point = pointAt(group, ui.at);
   if (!point) return;
-  label(`${gutter < 100 ? "" : "current "}${point[2]} of ${point[1]}`, y + 29, colors.soft, SMALL);
+  label(`${gutter < 100 ? "" : "current "}${point[2]} ${formatTarget(point[2], point[1])}`, y + 29, colors.soft, SMALL);
   label(`ready ${point[3]}`, y + 43, colors.soft, SMALL);
 }
 

@@ -91,6 +91,9 @@ const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 const toSentence = (text) => (text === "" ? "" : `${capitalize(text)}.`);
 const pluralize = (count, singular, plural = `${singular}s`) => `${count.toLocaleString("en")} ${count === 1 ? singular : plural}`;
 
+// Formats what follows a group's current count. A surplus is not a part of the target, so "5 of 4" would be wrong.
+const formatTarget = (current, target) => (current > target ? `(target ${target.toLocaleString("en")})` : `of ${target.toLocaleString("en")}`);
+
 const pad2 = (number) => String(number).padStart(2, "0");
 const timeOfDay = (date) => `${pad2(date.getHours())}:${pad2(date.getMinutes())}:${pad2(date.getSeconds())}`;
 const preciseTimeOfDay = (date) => `${timeOfDay(date)}.${String(date.getMilliseconds()).padStart(3, "0")}`;

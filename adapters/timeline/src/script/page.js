@@ -155,7 +155,7 @@ function showResult() {
   }
   const notes = [
     ...(halt !== null && halt.until !== null ? [`The fleet was halted from ${formatTime(halt.since)} until ${formatTime(halt.until)}.`] : []),
-    `This is the status at the end of the record, or before the fleet's shutdown. ${toSentence(says)}`,
+    `This is the status at the end of the record or, if the fleet had stopped by then, before its shutdown. ${toSentence(says)}`,
   ];
   showBanner(bannerOf(status));
   update(byId("reasons"), ...conditionItems(status, (time) => `at ${formatTime(time)}`), ...notes.map((note) => createElement("li", { class: "soft" }, note)));
@@ -237,7 +237,7 @@ function tooltipAt(x, y) {
   }
   if (hit.group !== undefined) {
     const point = pointAt(groups[hit.group], timeOf(x));
-    return point ? `${groups[hit.group].name}: ${point[2]} of ${point[1]}, ${point[3]} ready${point[4] ? `\nnot converged: ${point[4]}` : ""}` : null;
+    return point ? `${groups[hit.group].name}: ${point[2]} ${formatTarget(point[2], point[1])}, ${point[3]} ready${point[4] ? `\nnot converged: ${point[4]}` : ""}` : null;
   }
   if (hit.lane !== undefined && hit.change !== null) {
     const lane = lanes[hit.lane];

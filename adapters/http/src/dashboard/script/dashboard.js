@@ -133,6 +133,7 @@ function markConnected() {
 function markStopped(verdict) {
   latest.finalVerdict = verdict;
   clearDisconnection();
+  closeExecutor();
   showHeader();
 }
 

@@ -88,7 +88,7 @@ function detailsFromNotice(id) {
   const lost = notices.findLast(({ notice }) => notice.notice === "lost" && notice.executor === id)?.notice;
   if (!lost) return null;
   const evidence = lost.evidence.message ?? lost.evidence.reason;
-  return { id, class: "gone", life: [], end: { at: lost.at, cause: causeOf(lost.cause).says, failure: lost.failure, cut: lost.evidence.cut?.message, evidence } };
+  return { id, class: "gone", life: [], end: { at: lost.at, cause: causeOf(lost.cause).says, failure: lost.failure, cut: lost.cut, evidence } };
 }
 
 const pair = (term, ...value) => [createElement("dt", {}, term), createElement("dd", {}, ...value)];

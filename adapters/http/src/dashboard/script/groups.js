@@ -86,8 +86,7 @@ function statusNotes({ state, headline, summary, conditions, last_failure: failu
 function showGroup(row) {
   const group = latest.fleet.groups[row.name];
   if (!group) return;
-  const desired = group.desired.toLocaleString("en");
-  const text = [createElement("strong", {}, group.current.toLocaleString("en")), group.current > group.desired ? ` (target ${desired})` : ` of ${desired}`];
+  const text = [createElement("strong", {}, group.current.toLocaleString("en")), ` ${formatTarget(group.current, group.desired)}`];
   if (group.ready !== group.current) text.push(createElement("span", { class: "soft" }, `${group.ready.toLocaleString("en")} ready`));
   update(row.count, ...text);
   row.element.dataset.status = appearanceOf(group.verdict).status;
@@ -132,5 +131,5 @@ function chartTooltip(row, x) {
   const at = row.timeAt(x);
   const line = lineOf(row.name);
   const point = line.findLast(([since]) => since <= at);
-  return point ? `${timeOfDay(toWallTime(at))}: ${point[2]} of ${point[1]}, ${point[3]} ready` : null;
+  return point ? `${timeOfDay(toWallTime(at))}: ${point[2]} ${formatTarget(point[2], point[1])}, ${point[3]} ready` : null;
 }

@@ -31,8 +31,10 @@ function formatNotice(notice) {
       return ["draining ", executor, `: ${RULES[notice.rule] ?? notice.why}`];
     case "refuse":
       return ["refused ", executor, ""];
-    case "lost":
-      return ["lost ", executor, `: ${notice.message}`];
+    case "lost": {
+      const [before, ...after] = notice.message.split(executor);
+      return [before, executor, after.join(executor)];
+    }
     case "raised":
     case "cleared":
       return [`${notice.notice === "raised" ? "finding" : "resolved"}: ${describeFinding(notice.finding)}`, null, ""];
@@ -49,7 +51,7 @@ function formatNotice(notice) {
   }
 }
 
-const isExpectedLoss = ({ notice, cause, failure, evidence }) => notice === "lost" && EXPECTED_CAUSES.has(causeOf(cause).name) && !failure && !evidence.cut;
+const isExpectedLoss = ({ notice, cause, failure, cut }) => notice === "lost" && EXPECTED_CAUSES.has(causeOf(cause).name) && !failure && !cut;
 const isProblem = (notice) => PROBLEM_NOTICES.has(notice.notice) && !isExpectedLoss(notice);
 
 function noticeItem(entry) {

@@ -19,7 +19,7 @@ function showHeader() {
   // A failure without a time is from an earlier controller, whose executors this one has no details of.
   showLastFailure(verdict.last_failure, (id) => (verdict.last_failure.at === null ? id : executorButton(id)));
   const isEnding = hasStopped || verdict.shutdown !== null;
-  byId("resume").hidden = isEnding || !verdict.halted;
+  byId("resume").hidden = isEnding || !(verdict.halted || verdict.conditions.some(({ reason }) => reason === "backing_off"));
   byId("unsuspend").hidden = isEnding || !verdict.suspended;
   byId("suspend").hidden = isEnding || verdict.suspended;
   for (const id of ["fleet", "past", "flight"]) byId(id).hidden = hasStopped;
