@@ -38,7 +38,8 @@ def test_second_cluster_of_the_same_name_says_why_it_waits(
     until(lambda: first.sync(first._fleet.executors))
     second = make_cluster(1, **options)
     warning = until(lambda: second.get_logs(scheduler=False, workers=False)["Cluster"], 30)
-    assert "another controller" in warning
+    assert "another driver" in warning
+    assert "another name" in warning
     assert warning in caplog.messages
     second.close()
     assert [executor["id"] for executor in first.sync(first._fleet.executors)] == ["1-1"]

@@ -132,7 +132,7 @@ def test_workers_are_pods(tmp_path: Path) -> None:
         worker = rng.choice(until(lambda: sorted({*workers("Running")} - killed)))
         kill(worker, "executor")
         killed.add(worker)
-    until(lambda: has_logged("workers are pending: no node fits: 0/1 nodes are available: 1 Insufficient memory"))
+    until(lambda: has_logged("no node fits: 0/1 nodes are available: 1 Insufficient memory"))
     kubectl("exec", "notebook", "--", "touch", "/tmp/enough")
     until(lambda: has_logged("correct in"))
     until(lambda: has_logged("scaled"))

@@ -49,7 +49,7 @@ def test_healthy_cluster_logs_nothing(make_cluster: MakeCluster, gate: Gate, cap
         task = client.submit(gate.wait, 7)
         until(lambda: any(worker.executing for worker in cluster.scheduler.workers.values()))
         cluster.scale(0)
-        until(lambda: "no time limit" in cluster._scaling_status())
+        until(lambda: "may still have a task (no time limit)" in cluster._scaling_status())
         cluster.scale(1)
         gate.open()
         assert task.result(TIMEOUT) == 7

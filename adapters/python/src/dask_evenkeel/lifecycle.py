@@ -137,10 +137,20 @@ class WorkerLifecycle(ClusterBase):
     async def _drain(self, name: str) -> None:
         """Drains a worker: reschedules its waiting tasks, lets running ones finish, moves its results, and removes it."""
         if worker := self._connected().get(name):
+            self._spawn(self._report_tasks(worker))
             await self._empty(worker)
         await self._fleet.report(drained=[name])
         if worker := self._connected().get(name):  # a worker in a pod exits only at the scheduler's request
             await self.scheduler.remove_worker(worker.address, stimulus_id=f"drained-{name}", expected=True)
+
+    async def _report_tasks(self, worker: WorkerState) -> None:
+        """Reports whether a draining worker has tasks, so that the fleet knows what it waits for, and if a deadline cuts one."""
+        name, was_busy = str(worker.name), None
+        while self.scheduler.has_worker(worker):
+            if (is_busy := bool(worker.processing)) != was_busy:
+                await (self._fleet.report(busy=[name]) if is_busy else self._fleet.report(idle={name: 0}))
+                was_busy = is_busy
+            await asyncio.sleep(0.05)
 
     async def _empty(self, worker: WorkerState) -> None:
         """Returns when removing a worker would lose nothing, or only what the user has chosen to give up."""
@@ -175,7 +185,7 @@ class WorkerLifecycle(ClusterBase):
         )
         while len(self._terminated) > MAX_TERMINATED:
             del self._terminated[next(iter(self._terminated))]
-        if notice.data.get("failure") or evidence.get("cut"):
+        if notice.data.get("failure") or notice.data.get("cut"):
             self._warn(description)
 
     # Worker logs
@@ -226,8 +236,8 @@ def _describe_loss(notice: Notice) -> str:
         parts.append(reason)
     if not by_signal and (explanation := end.get("says")):
         parts.append(str(explanation))
-    if cut := evidence.get("cut"):
-        parts.append(cut["message"])
+    if cut := notice.data.get("cut"):
+        parts.append(str(cut))
     return "\n".join([", ".join(parts), *memory_kills, *relevant_lines(output)])
 
 

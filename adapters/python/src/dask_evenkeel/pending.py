@@ -188,10 +188,10 @@ def _warnings(status: FleetStatus, are_workers_missing: bool) -> dict[str, str]:
     """
     verdict, messages = status["verdict"], {}
     for condition in verdict["conditions"]:
-        is_notable = condition["action"] == "advised" or bool(condition["details"])
+        is_pause = condition["group"] is None and (verdict["suspended"] or verdict["shutdown"] is not None)
+        is_notable = is_pause or condition["action"] == "advised" or bool(condition["details"])
         if condition["action"] == "required" or (are_workers_missing and is_notable):
-            key = re.sub(r"\d+", "", " ".join([condition["reason"], *condition["details"]]))
-            subject = "the fleet" if condition["group"] is None else f"group {condition['group']!r}"
-            prefix = "workers are pending in" if are_workers_missing else "there is a problem in"
-            messages[f"{subject} {key}"] = f"{prefix} {subject}: {describe_condition(condition, status['now'])}"
+            subject = f"fleet {status['fleet']!r}" if condition["group"] is None else f"worker group {condition['group']!r}"
+            key = re.sub(r"\d+", "", " ".join([condition["message"], *condition["details"]]))
+            messages[f"{subject} {key}"] = f"{subject}: {describe_condition(condition, status['now'])}"
     return messages
