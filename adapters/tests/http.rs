@@ -193,15 +193,24 @@ async fn engine_reports_and_receives_notices_over_http() {
     assert_eq!((code, &fleet["at_target"]), (200, &json!(true)));
     assert_eq!(fleet["groups"]["small"]["by_class"], json!({"running": 2}));
     let status = handle.status().borrow().clone();
+    let mut groups = fleet["groups"].clone();
+    let group = groups["small"].as_object_mut().expect("a group");
+    assert_eq!(group.remove("verdict").as_ref(), Some(&fleet["verdict"]));
     assert_eq!(
-        fleet["groups"],
+        groups,
         evenkeel::json::status(&status)["groups"],
         "the JSON matches the CLI's output"
     );
     assert_eq!(api.request("GET /readyz", "", "").await.0, 200);
 
-    let smaller = json!({"target": 1});
-    api.send_ok("PUT /v1/groups/small", &smaller).await;
+    let headers = "Content-Type: application/json\r\n";
+    let smaller = api.request("PUT /v1/groups/small", headers, r#"{"target": 1}"#);
+    let (code, head, _) = smaller.await;
+    assert_eq!(code, 204);
+    assert!(
+        head.contains("evenkeel-effect: the target of small changes from 2 to 1."),
+        "{head}"
+    );
     let idle = format!("POST /v1/executors/{}/release", started[0]);
     api.send_ok(&idle, &json!(null)).await;
     loop {
@@ -219,6 +228,11 @@ async fn engine_reports_and_receives_notices_over_http() {
         }
     }
 
+    api.send_ok("POST /v1/fleet/shutdown", &json!({"executors": "drain"}))
+        .await;
+    let larger = json!({"target": 5});
+    assert_eq!(api.send_json("PUT /v1/groups/small", &larger).await, 409);
+
     // Subscribers receive the notices of the shutdown.
     let shutdown = json!({"executors": "delete"});
     api.send_ok("POST /v1/fleet/shutdown", &shutdown).await;
@@ -231,11 +245,16 @@ async fn engine_reports_and_receives_notices_over_http() {
         410
     );
     api.server.close().await;
-    let mut last = None;
+    let mut rest = Vec::<Value>::new();
     while let Ok(Some(line)) = notices.next_line().await {
-        last = line.strip_prefix("data: ").map(str::to_owned).or(last);
+        let data = line.strip_prefix("data: ");
+        rest.extend(data.map(|data| serde_json::from_str::<Value>(data).expect("JSON")));
     }
-    assert!(last.expect("more events arrived").contains("lost"));
+    let [.., lost, stopped] = &rest[..] else {
+        panic!("too few notices: {rest:?}");
+    };
+    assert_eq!(lost["notice"], "lost");
+    assert_eq!(stopped["verdict"]["state"], "stopped");
 }
 
 #[tokio::test]
@@ -531,11 +550,13 @@ fn causes() -> Vec<Vec<String>> {
 fn dashboard_cause_texts_match_the_docs() {
     let mut lines = Vec::new();
     for row in causes() {
-        let [name, failure, meaning, todo] = &row[..] else {
+        let [name, _, meaning, todo] = &row[..] else {
             panic!("{row:?}");
         };
-        let failure = *failure == "yes";
-        lines.push(format!("  {name}: [{meaning:?}, {todo:?}, {failure}],\n"));
+        lines.push(match &**todo {
+            "nothing" => format!("  {name}: [{meaning:?}],\n"),
+            _ => format!("  {name}: [{meaning:?}, {todo:?}],\n"),
+        });
     }
     let script = include_str!("../http/src/dashboard/script/causes.js");
     let missing: String = lines

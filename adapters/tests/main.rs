@@ -43,6 +43,7 @@ mod tasks_on_fake;
 mod upgrade;
 mod valid;
 mod validation;
+mod verdict_on_fake;
 mod waiting_on_fake;
 mod work_over_http;
 mod workers_on_fake;

@@ -39,7 +39,7 @@ fn explain_fleet(fleet: &FleetStatus, only_group: Option<&str>) -> String {
     if !text.is_empty() {
         text.insert_str(
             0,
-            &format!("fleet {name}: {}\n", verdict::title(&fleet.verdict)),
+            &format!("fleet {name} is {}.\n", verdict::title(&fleet.verdict)),
         );
     } else if fleet.groups.is_empty() {
         text = format!("fleet {name} has no groups\n");
@@ -90,7 +90,7 @@ fn explain_group(name: &str, group: &GroupView, now: Time) -> String {
     if verdict.state == State::Healthy {
         return format!("{name} is at its target of {}.\n", group.desired);
     }
-    let mut text = format!("{name}: {}\n", verdict::title(&verdict));
+    let mut text = format!("{name} is {}.\n", verdict::title(&verdict));
     if group.busy > 0 {
         let (busy, idle) = (group.busy, group.idle);
         let _ = writeln!(
@@ -127,7 +127,7 @@ mod tests {
             "until": 42_000, "details": ["exceeded quota: few"]}]);
         assert_eq!(
             explain_with("blocked", quota, Value::Null),
-            "small: blocked, needs action (1 of 3 executors are ready)\n  \
+            "small is blocked, needs action (1 of 3 executors are ready).\n  \
              2 executors: a quota is full (next attempt in 30s). What to do: raise it.\n    \
              exceeded quota: few.\n"
         );

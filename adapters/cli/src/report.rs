@@ -5,7 +5,10 @@ use crate::{
     exit::{CliError, Exit},
     print, replay, stdio,
 };
-use evenkeel::timeline::{Page, VerdictKind};
+use evenkeel::{
+    core::plan::State,
+    timeline::{Page, VerdictKind},
+};
 use std::path::Path;
 
 /// Writes the report and prints a one-line summary.
@@ -31,7 +34,7 @@ pub fn report(args: &ReportArgs) -> Result<Exit, CliError> {
 }
 
 fn summary(page: &Page) -> String {
-    let state = page.status.as_ref();
+    let state = page.status.as_ref().filter(|it| it.state != State::Healthy);
     let state = state.map_or(String::new(), |it| {
         format!("the fleet was {}; ", it.headline)
     });

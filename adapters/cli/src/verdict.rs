@@ -8,6 +8,7 @@ use evenkeel::{
     },
     status::{ConditionView, FailureView, VerdictView},
 };
+use evenkeel_runtime::verdict::headline;
 use std::fmt::Write;
 
 /// The exit status for a fleet that is not healthy, but does not require an action.
@@ -32,7 +33,7 @@ pub fn title(verdict: &VerdictView) -> String {
         Attention::Required => ", needs action",
     };
     match (verdict.state, &*verdict.summary) {
-        (State::Unknown, _) => "no verdict has been reported".to_owned(),
+        (State::Unknown, "") => headline(State::Unknown).to_owned(),
         (_, "") => format!("{}{action}", verdict.headline),
         (_, summary) => format!("{}{action} ({summary})", verdict.headline),
     }

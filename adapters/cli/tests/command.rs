@@ -439,6 +439,11 @@ fn flight_record_never_overwrites_files() {
     other.signal(Signal::KILL);
     other.wait_for_exit(TIMEOUT);
     assert!(link.is_symlink());
-    // A killed run does not keep the record locked.
-    assert_ne!(run().0, 2);
+    // A killed run does not keep the record locked, and no later run overwrites its record.
+    let crash = fs::read(&record).expect("a record");
+    for _ in 0..3 {
+        assert_ne!(run().0, 2);
+    }
+    let kept = |number| fs::read(dir.path().join(format!("flight.before.{number}.jsonl"))).ok();
+    assert_eq!([kept(1), kept(2)], [Some(crash), None]);
 }

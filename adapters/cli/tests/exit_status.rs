@@ -64,6 +64,7 @@ const CASES: &str = "
 2 roll demo big
 3 roll absent small
 0 suspend demo
+4 status demo --check
 2 suspend demo small
 3 suspend absent
 0 resume demo

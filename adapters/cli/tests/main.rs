@@ -54,4 +54,5 @@ mod terminal;
 mod tls;
 mod untrusted_input;
 mod validate;
+mod verdict;
 mod waits;

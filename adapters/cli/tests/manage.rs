@@ -1,7 +1,10 @@
 //! `status`, `scale`, `roll`, `kill`, `logs`, `suspend`, `resume` and `stop` on local fleets, which
 //! are found by name.
 
-use crate::{kit::Machine, serving::start_serving};
+use crate::{
+    kit::{Machine, assert_contains},
+    serving::start_serving,
+};
 use serde_json::Value;
 use std::{
     fs,
@@ -84,7 +87,8 @@ fn fake_fleet_is_managed_by_name() {
 
     assert_eq!(
         machine.run_ok(&["scale", "small=4", "large=0"]),
-        "large scaled to 0 executors (was 1)\nsmall scaled to 4 executors (was 2)\n"
+        "The target of large changes from 1 to 0. The excess executors are deleted without a drain.\n\
+         The target of small changes from 2 to 4.\n"
     );
     let four = |out: &str| out.contains(": at target") && out.matches("small").count() == 5;
     let before = machine.until(&["status", "demo", "-e"], four);
@@ -105,7 +109,7 @@ fn fake_fleet_is_managed_by_name() {
     assert!(
         machine
             .run_ok(&["suspend"])
-            .contains("releasing 4 executors")
+            .contains("releases 4 executors")
     );
     machine.until(&["status", "-e"], |out| {
         ids(out).is_empty() && out.contains("suspended")
@@ -113,7 +117,7 @@ fn fake_fleet_is_managed_by_name() {
     assert!(
         machine
             .run_ok(&["resume", "demo"])
-            .contains("was suspended")
+            .contains("The suspension ends")
     );
     let back = machine.until(&["status", "demo", "-e"], four);
     for args in [&["explain", "demo", "small"][..], &["explain", "small"]] {
@@ -127,11 +131,13 @@ fn fake_fleet_is_managed_by_name() {
 
     let victims = &ids(&back)[..2];
     let killed = machine.run_ok(&["kill", &victims[0], &format!("demo-exec-{}", victims[1])]);
-    let expected = format!(
-        "2 executors will be terminated and replaced: {}\n",
-        victims.join(", ")
-    );
-    assert_eq!(killed, expected);
+    let expected = victims.iter().map(|id| {
+        format!(
+            "Executor {id} is deleted without a drain, and may run until its grace period ends. It is \
+             replaced.\n"
+        )
+    });
+    assert_eq!(killed, String::from_iter(expected));
     machine.until(&["status", "demo", "-e"], |out| {
         four(out) && !ids(out).iter().any(|id| victims.contains(id))
     });
@@ -210,13 +216,19 @@ fn scale_accepts_relative_targets_and_rejects_ambiguous_ones() {
     let machine = Machine::new();
     let run = machine.start_until_ready(FAKE, "demo");
     for (target, expected) in [
-        ("small=+2", "small scaled to 4 executors (was 2)\n"),
-        ("small=+1", "small scaled to 5 executors (was 4)\n"),
-        ("small=-4", "small scaled to 1 executor (was 5)\n"),
-        ("small=1", "small already has a target of 1 executor\n"),
+        ("small=+2", "changes from 2 to 4.\n"),
+        ("small=+1", "changes from 4 to 5.\n"),
+        (
+            "small=-4",
+            "changes from 5 to 1. The excess executors are deleted without a drain.\n",
+        ),
+        ("small=1", "stays 1.\n"),
     ] {
         let result = machine.run(&["scale", target]);
-        assert_eq!(result, (0, expected.to_owned(), String::new()));
+        assert_eq!(
+            result,
+            (0, format!("The target of small {expected}"), String::new())
+        );
     }
     for (targets, expected) in [
         (["large=8", "large=0"], "large is given more than once"),
@@ -229,7 +241,7 @@ fn scale_accepts_relative_targets_and_rejects_ambiguous_ones() {
         );
     }
     let unchanged = machine.run_ok(&["scale", "large=+0"]);
-    assert_eq!(unchanged, "large already has a target of 1 executor\n");
+    assert_eq!(unchanged, "The target of large stays 1.\n");
     kill_and_wait(run);
 }
 
@@ -244,33 +256,34 @@ groups:
   bad: {target: 0, command: ['false']}
 ";
     let run = machine.start_until_ready(file, "laptop");
-    let check = |args: &[&str], expected: &str, warning: Option<&str>| {
-        let (code, out, err) = machine.run(args);
-        assert!(code == 0 && out.contains(expected), "{args:?}: {out}{err}");
-        let is_expected = warning.map_or(err.is_empty(), |warning| err.contains(warning));
-        assert!(is_expected, "{args:?}: {err}");
-    };
-    check(&["roll", "bad"], "bad has no executors to replace", None);
+    let check = |args: &[&str], expected: &str| assert_contains(&machine.run_ok(args), expected);
+    check(&["roll", "bad"], "bad has no executors to replace");
+    check(&["resume"], "neither halted nor backing off");
     machine.run_ok(&["suspend"]);
     machine.until(&["status"], |out| out.contains("suspended"));
-    check(&["suspend"], "laptop is already suspended", None);
-    let suspended = Some("laptop is suspended and creates no executors");
-    check(&["scale", "good=3"], "good scaled to 3", suspended);
+    check(&["suspend"], "already suspended");
+    check(
+        &["scale", "good=3"],
+        "have to wait, because the fleet is suspended",
+    );
     machine.run_ok(&["resume"]);
     machine.until(&["status"], |out| out.contains(": at target"));
 
     machine.run_ok(&["scale", "bad=3"]);
     let status = machine.until(&["status", "-e"], |out| out.contains("halted"));
-    let halted = Some("laptop is halted and creates no executors");
-    check(&["roll", "good"], "once the fleet can create", halted);
-    check(&["scale", "good=+1"], "good scaled to 4", halted);
+    let halted = "to wait, because the fleet is halted";
+    check(&["roll", "good"], halted);
+    check(&["scale", "good=+1"], halted);
     let is_running =
         |row: &&str| row.starts_with("1-") && row.contains("good") && row.contains("running");
     let row = status.lines().rfind(is_running).expect("an executor");
     let id = row.split(' ').next().expect("an ID");
-    check(&["kill", id], "1 executor will be terminated: ", halted);
+    check(&["kill", id], halted);
     // A halt does not prevent scaling down.
-    check(&["scale", "good=0"], "good scaled to 0", None);
+    check(
+        &["scale", "good=0"],
+        "from 4 to 0. The excess executors are deleted",
+    );
     machine.run_ok(&["stop"]);
     wait_for_exit(run);
 }
@@ -401,7 +414,7 @@ groups: {workers: {target: 1, command: [sh, -c, 'echo no such table >&2; exit 3'
         );
         sleep(Duration::from_millis(50));
     }
-    let explanation = machine.until(&["explain"], |out| out.contains("1-1 failed"));
+    let explanation = machine.until(&["explain"], |out| out.contains(" failed "));
     assert!(explanation.contains("no such table"), "{explanation}");
     machine.run_ok(&["stop"]);
     assert_eq!(wait_for_exit(run).0, Some(0));
@@ -416,7 +429,7 @@ fn ambiguous_fleet_names_are_disambiguated() {
     assert!(code == 2 && err.contains("demo, laptop"), "{code} {err}");
     // A second run of the same fleet waits for the first to exit.
     let second = machine.spawn_fleet(PROCESSES, "laptop");
-    machine.until(&["status", "laptop.2"], |out| out.contains("not at target"));
+    machine.until(&["status", "laptop.2"], |out| out.contains("on standby"));
     let status = machine.run_ok(&["status", "laptop"]);
     assert!(status.contains(": at target"), "{status}");
     let stopped = machine.run_ok(&["stop", "laptop.2"]);
@@ -453,7 +466,7 @@ fn standby_run_is_not_mistaken_for_the_fleet() {
     let state = "laptop.state";
     symlink(elsewhere.path().join(state), machine.path().join(state)).expect("created");
     let standby = machine.spawn_fleet(PROCESSES, "laptop");
-    machine.until(&["status"], |out| out.contains("not at target"));
+    machine.until(&["status"], |out| out.contains("on standby"));
     let (code, _, err) = machine.run(&["stop"]);
     assert!(
         code == 2 && err.contains("specify laptop.1"),
@@ -495,7 +508,7 @@ fn a_fleet_is_found_again_after_its_socket_was_removed() {
     machine.until(&["status", "demo"], |out| out.contains(": at target"));
     // Remove the whole directory, as happens when the user's last session ends.
     fs::remove_dir_all(&dir).expect("the path exists");
-    machine.until(&["scale", "demo", "small=3"], |out| out.contains("3 exec"));
+    machine.until(&["scale", "demo", "small=3"], |out| out.ends_with(" 3.\n"));
     machine.run_ok(&["stop", "demo"]);
     let (code, output) = wait_for_exit(run);
     let count = output.matches("was deleted and has been recreated").count();
@@ -532,11 +545,11 @@ groups:
     let run = machine.start_until_ready(file, "demo");
     assert_eq!(
         machine.run_ok(&["roll", "kept"]),
-        "kept: 2 executors will be replaced once you set roll.on_change to true\n"
+        "A rollout will replace 2 executors of kept once roll.on_change is set to true.\n"
     );
     assert_eq!(
         machine.run_ok(&["roll", "rolled"]),
-        "rolled: 2 executors will be replaced in a rollout\n"
+        "A rollout replaces 2 executors of rolled.\n"
     );
     kill_and_wait(run);
 }

@@ -235,7 +235,7 @@ fn wait_is_in_the_status_and_in_the_last_log_line() {
     let table = machine.0.run(&["status", "own"]).1;
     assert_contains(
         &table,
-        &format!("hired: 1 waiting for the pool: {message}."),
+        &format!("hired: 1 executor: {message} (no time limit)."),
     );
 
     assert_eq!(machine.0.run(&["scale", "warm", "shells=1"]).0, 0);

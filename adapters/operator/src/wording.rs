@@ -18,7 +18,7 @@ pub(super) fn for_fleet(fleet: &mut FleetStatus) {
         for view in &mut verdict.conditions {
             let reason = match &*view.reason {
                 "lease_held" => Some(Reason::NoLease),
-                "rolling_out" => Some(Reason::Unknown),
+                "rolling_out" | "keeps_failing" => Some(Reason::Unknown),
                 _ => view.status_reason(),
             };
             if let Some(reason) = reason {

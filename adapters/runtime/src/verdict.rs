@@ -271,6 +271,12 @@ fn summary(verdict: &Verdict) -> String {
 /// Returns a subject's name, its explanation and its remedy.
 fn describe(subject: &Subject) -> (String, String, &str) {
     let (name, message, remedy) = match subject {
+        // The verdict has other conditions for a Lease that is taken or out of reach.
+        Subject::Reason(Reason::NoLease) => (
+            "no_lease",
+            "the driver has not acquired the fleet's Lease yet",
+            "wait",
+        ),
         Subject::Reason(reason) => {
             let (message, remedy) = explanations::reason(*reason);
             return (variant_name(reason), message.to_owned(), remedy);
@@ -321,6 +327,11 @@ fn describe(subject: &Subject) -> (String, String, &str) {
             "halted",
             explanations::reason(Reason::Halted).0,
             "fix the cause, then resume the fleet",
+        ),
+        Subject::KeepsFailing => (
+            "keeps_failing",
+            "executors keep failing, and are replaced",
+            "fix the cause of the latest failure",
         ),
         Subject::RollingOut => ("rolling_out", "a rollout is replacing the executor", "wait"),
     };

@@ -18,7 +18,7 @@ use evenkeel_core::{
     flight::{self, Head, Replay},
     observed::Input,
     output::Notice,
-    plan::GroupStatus,
+    plan::{GroupStatus, State},
     verdict::Verdicts,
 };
 use evenkeel_runtime::{status::GroupView, verdict::VerdictView};
@@ -382,7 +382,9 @@ impl Builder {
     /// Returns the finished page.
     #[must_use]
     pub fn finish(mut self) -> Page {
-        let status = self.before_shutdown.take().or_else(|| self.fleet_verdict());
+        let last = self.fleet_verdict();
+        let has_stopped = last.as_ref().is_some_and(|it| it.state == State::Stopped);
+        let status = self.before_shutdown.take().filter(|_| has_stopped).or(last);
         let (first_step, first_input) = (self.steps.left_out.count, self.inputs.left_out.count);
         let mut left_out = vec![
             self.marks.left_out,

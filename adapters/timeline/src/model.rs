@@ -19,7 +19,7 @@ pub struct Page {
     pub engine: bool,
     /// The overall result.
     pub verdict: Verdict,
-    /// The verdict on the fleet at the end, or just before its shutdown.
+    /// The verdict on the fleet at the end, or just before its shutdown if that has finished.
     pub status: Option<VerdictView>,
     /// The fleet's latest halt, if it had one (FAIL-1).
     pub halt: Option<Halt>,

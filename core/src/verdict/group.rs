@@ -7,9 +7,14 @@ use crate::{
     input::LastFailure,
     plan::{Class, GroupStatus, Reason, Unfilled},
     snapshot::GroupState,
-    types::{Group, Time},
+    types::{Group, Span, Time},
 };
 use std::sync::Arc;
+
+/// A group keeps failing if it has had as many failures as executors, at least this many, and one of
+/// them within [`RECENT`].
+const MIN_FAILURES: u64 = 3;
+const RECENT: Span = Span::seconds(300);
 
 /// A group, with what the controller knows about it.
 struct GroupView<'a> {
@@ -51,6 +56,20 @@ impl<'a> GroupView<'a> {
         let hold = (self.state.hold).filter(|it| is_creating && !it.succeeded_since);
         let all = backoff.into_iter().chain(hold.map(|it| it.reason.reason()));
         all.filter(|_| self.needs_executor())
+    }
+
+    /// Returns whether executors fail so often that their replacements hide a problem.
+    fn keeps_failing(&self, now: Time) -> bool {
+        let last = self
+            .state
+            .startup
+            .last_failure
+            .as_ref()
+            .and_then(|it| it.at);
+        self.status.target > 0
+            && self.status.failures >= self.status.target.max(MIN_FAILURES)
+            && last.is_some_and(|at| now.since(at) < RECENT)
+            && !self.setbacks().any(|it| it == Reason::BackingOff)
     }
 
     fn has_backoff(&self) -> bool {
@@ -181,7 +200,21 @@ pub(super) fn conditions(
             ..Condition::new(Subject::RollingOut, State::Progressing, Attention::None)
         });
     }
-    conditions.extend(facts.iter().filter_map(|it| pool_wait(it, name)));
+    if group.keeps_failing(now) {
+        let subject = Subject::KeepsFailing;
+        conditions.push(Condition::new(subject, State::Degraded, Attention::Advised));
+    }
+    if let Some(wait) = facts.iter().find_map(|it| pool_wait(it, name)) {
+        // An executor cannot register before it has been hired.
+        conditions.retain_mut(|it| {
+            let is_affected = it.subject == Subject::Reason(Reason::WaitingForRegistration);
+            it.executors = it
+                .executors
+                .saturating_sub(wait.executors * u64::from(is_affected));
+            !is_affected || it.executors > 0
+        });
+        conditions.push(wait);
+    }
     for condition in &mut conditions {
         condition.group = Some(name.clone());
     }

@@ -184,6 +184,8 @@ pub enum Subject {
         /// Whether it still starts probes, and so recovers without being resumed.
         probes: bool,
     },
+    /// The group's executors are replaced, but fail again and again.
+    KeepsFailing,
     /// A rollout is in progress.
     RollingOut,
     /// A reason of the status.

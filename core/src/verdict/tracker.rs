@@ -18,8 +18,7 @@ const SMALL_GROUP: u64 = 32;
 
 /// The assessments of [`Verdicts::of`](super::Verdicts::of), at a cost that follows the changes.
 ///
-/// Whether a fleet or a group is healthy is always current. Which other state applies may be up to
-/// a second old.
+/// The assessment of a group that is not healthy may be up to a second old. Every other one is current.
 #[derive(Clone, Debug, Default)]
 pub struct Tracker {
     status: Arc<Status>,

@@ -145,7 +145,8 @@ Examples:
   evenkeel resume demo
 
 After too many failures, a fleet is halted and stops creating executors. Fix
-the cause of the failures, then resume the fleet.
+the cause of the failures, then resume the fleet. That also ends all backoffs,
+so the fleet tries again at once.
 
 Exit status:
   0    the fleet was resumed, or was neither suspended nor halted

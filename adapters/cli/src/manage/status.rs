@@ -101,7 +101,11 @@ fn format_fleet(fleet: &FleetStatus) -> String {
         it.group.is_none() || it.action != Attention::None || !it.details.is_empty()
     };
     for condition in conditions.filter(is_notable) {
-        let subject = condition.group.as_deref().unwrap_or("fleet");
+        let subject = match (&condition.group, condition.action) {
+            (Some(group), _) => group,
+            (None, Attention::None) => "Note",
+            (None, _) => "Problem",
+        };
         text += &verdict::condition(&format!("{subject}: "), condition, fleet.now);
     }
     if fleet.verdict.state != State::Healthy {

@@ -15,7 +15,7 @@ pub(super) fn check(step: &Step<'_>, tracked: Assessment) -> Result {
     if state == State::Stopped {
         return Ok(());
     }
-    if (tracked.state == State::Healthy) != is_healthy {
+    if tracked.state == State::Healthy && !is_healthy {
         return violated(format!(
             "the fleet is {state:?}, but is tracked as {tracked:?}"
         ));
