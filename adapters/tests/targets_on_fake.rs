@@ -58,8 +58,8 @@ impl Wrapper for Connection {
     }
 }
 
-struct Driver {
-    fleet: Running,
+pub struct Driver {
+    pub fleet: Running,
     connection: Arc<Connection>,
 }
 
@@ -70,7 +70,7 @@ fn keeping(target: u64) -> FleetBuilder {
 }
 
 impl Driver {
-    fn start(cluster: &FakeCluster, builder: FleetBuilder) -> Self {
+    pub fn start(cluster: &FakeCluster, builder: FleetBuilder) -> Self {
         let connection = Arc::new(Connection {
             fake: cluster.clone(),
             is_cut: AtomicBool::default(),
@@ -100,7 +100,7 @@ impl Driver {
         at_target(&self.fleet).await.groups["a"].target
     }
 
-    fn set_cut(&self, is_cut: bool) {
+    pub fn set_cut(&self, is_cut: bool) {
         self.connection.is_cut.store(is_cut, Ordering::SeqCst);
     }
 

@@ -1,6 +1,9 @@
 //! The verdict, the effects of requests and the reports of cut tasks, for fleets on the fake cluster.
 
-use crate::on_fake::{at_target, healthy_cluster, no_engine, serve, shut_down, start, template};
+use crate::{
+    on_fake::{at_target, healthy_cluster, no_engine, serve, shut_down, start, template},
+    targets_on_fake::Driver,
+};
 use evenkeel::{
     Event, Fleet, Notice, Running,
     core::{
@@ -15,7 +18,7 @@ use evenkeel::{
     status::{ConditionView, VerdictView, WaitKind},
 };
 use evenkeel_runtime::Internals;
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 use tokio::time::sleep;
 
 const FIRST: ExecutorId = ExecutorId::new(1, 1);
@@ -302,22 +305,14 @@ async fn halt_keeps_its_cause_across_a_restart_and_resuming_tries_again_at_once(
     config.failing.backoff_after = 2;
     config.failing.backoff_first = Span::seconds(200);
     plan_crashes(&cluster, 1..10, "starting\nno such table");
-    let start = || {
-        let builder = Fleet::builder("demo").config(config.clone()).lease(true);
-        let started = builder
-            .group("a", 4, template())
-            .start(Arc::new(cluster.clone()));
-        started.expect("the fleet starts")
-    };
-    let mut fleet = start();
+    let builder = Fleet::builder("demo").config(config.clone());
+    let crashed = Driver::start(&cluster, builder.group("a", 4, template()));
     wait(30).await;
-    expect(&fleet, State::Halted, Attention::Required).await;
-    shut_down(&mut fleet, Shutdown::Leave).await;
-    let summary = fleet.handle.fleet_status().await.verdict.summary;
-    assert_eq!(summary, "this driver has left any executors running");
+    expect(&crashed.fleet, State::Halted, Attention::Required).await;
+    crashed.set_cut(true);
 
-    let fleet = start();
-    wait(20).await;
+    let mut fleet = start(&cluster, config, &[("a", 4)]);
+    wait(60).await;
     let verdict = expect(&fleet, State::Halted, Attention::Required).await;
     let failure = verdict.last_failure.expect("the cause");
     assert_eq!(failure.cause, "app_failed, exit code 3");
@@ -330,6 +325,10 @@ async fn halt_keeps_its_cause_across_a_restart_and_resuming_tries_again_at_once(
     wait(20).await;
     let verdict = expect(&fleet, State::Healthy, Attention::None).await;
     assert_eq!(verdict.last_failure, None);
+
+    shut_down(&mut fleet, Shutdown::Leave).await;
+    let summary = fleet.handle.fleet_status().await.verdict.summary;
+    assert_eq!(summary, "this driver has left any executors running");
 }
 
 #[tokio::test(start_paused = true)]

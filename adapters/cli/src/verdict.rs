@@ -34,7 +34,7 @@ pub fn title(verdict: &VerdictView) -> String {
     };
     match (verdict.state, &*verdict.summary) {
         (State::Unknown, "") => headline(State::Unknown).to_owned(),
-        (_, "") => format!("{}{action}", verdict.headline),
+        (State::Healthy, _) | (_, "") => format!("{}{action}", verdict.headline),
         (_, summary) => format!("{}{action} ({summary})", verdict.headline),
     }
 }

@@ -135,6 +135,11 @@ fn help_lists_exactly_the_statuses_that_each_command_returns() {
         observe(words[1], status);
     }
     kill_and_wait(demo);
+    let limited = FAKE.replace("engine: none", "engine: none, max_executors: 1");
+    let limited = machine.spawn_fleet(&limited, "demo");
+    machine.until(&["status", "demo"], |out| out.contains("needs action"));
+    observe("status", machine.run(&["status", "demo", "--check"]).0);
+    kill_and_wait(limited);
     assert!(mismatches.is_empty(), "{mismatches:#?}");
 
     let start_stuck = |timeout: &str| {

@@ -226,7 +226,7 @@ mod tests {
         };
         let notes = collect_problems(&status, &observations, str::to_owned);
         let note = "group a, group b: executors fail at startup or exit too soon (FAIL-2). What to do: \
-            check the causes of the latest failures; a probe is running or scheduled. \
+            fix the cause of the latest failure; resuming the fleet tries again at once. \
             The last failure: start_failed, ErrImagePull.";
         assert_eq!(
             notes,

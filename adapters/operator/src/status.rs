@@ -503,6 +503,10 @@ mod tests {
         (group.ready, group.outdated) = (ready, outdated);
         let mut fleet = FleetStatus::default();
         fleet.groups.insert(GROUP.into(), group);
+        if let Some(unmet) = unmet {
+            let wording = [&*variant_name(&unmet), "", ""];
+            fleet.verdict.add(Default::default(), wording);
+        }
         Some(Observation {
             fleet,
             sources: sources(),

@@ -170,12 +170,12 @@ mod tests {
         let expected = [
             r#"{"type":"action","seconds":0.01,"action":"create","claims":[],"executor":"1-1","group":"small","id":1,"template":"0000000000000abc"}"#,
             r#"{"type":"answer","seconds":0.02,"id":1,"trouble":"outcome unknown: the request timed out"}"#,
-            r#"{"type":"notice","seconds":0.03,"cause":{"app_failed":{"exit_code":1}},"evidence":{"disruption":null,"exit_code":null,"message":null,"phase":null,"reason":null},"executor":"1-1","notice":"lost"}"#,
+            r#"{"type":"notice","seconds":0.03,"cause":{"app_failed":{"exit_code":1}},"cut":null,"evidence":{"disruption":null,"exit_code":null,"message":null,"phase":null,"reason":null},"executor":"1-1","failure":true,"message":"lost 1-1: app_failed, exit code 1","notice":"lost"}"#,
             r#"{"type":"notice","seconds":0.04,"finding":{"stuck":"1-1"},"notice":"raised"}"#,
             r#"{"type":"notice","seconds":0.05,"notice":"halted"}"#,
-            r#"{"type":"status","seconds":0.06,"at_target":false,"findings":[],"groups":{},"problems":[]}"#,
+            r#"{"type":"status","seconds":0.06,"at_target":false,"findings":[],"groups":{},"problems":[],"verdict":{"action":"none","state":"unknown"}}"#,
             r#"{"type":"stopping","seconds":0.07,"shutdown":"drain","why":"stopped"}"#,
-            r#"{"type":"summary","at_target":false,"seconds_to_target":null,"created":0,"deleted":0,"lost":{},"api_calls":{},"findings":[]}"#,
+            r#"{"type":"summary","verdict":{"state":"unknown","action":"none"},"at_target":false,"seconds_to_target":null,"created":0,"deleted":0,"lost":{},"api_calls":{},"findings":[]}"#,
         ];
         assert_eq!(text.lines().collect::<Vec<_>>(), expected);
     }

@@ -209,6 +209,7 @@ pub fn summary_lines(summary: &Summary) -> Vec<String> {
         (State::WarmingUp, None) => {
             "had all its executors at shutdown, but they had only just started".to_owned()
         }
+        (State::Unknown, None) => "never reached its target".to_owned(),
         _ => format!("never reached its target; {} at shutdown", headline(state)),
     };
     let counts = |numbers: &BTreeMap<&str, u64>| match numbers.is_empty() {

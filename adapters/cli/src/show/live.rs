@@ -311,6 +311,7 @@ mod tests {
             ),
             ("small".into(), group(30, 15, 5, short)),
         ]);
+        Arc::make_mut(&mut view.status).assessment.state = State::Blocked;
         view.calls = BTreeMap::from([("create", 36), ("list", 1)]);
         let lost = Notice::Lost {
             executor: ExecutorId::new(1, 7),
@@ -329,7 +330,7 @@ mod tests {
     #[test]
     fn view_shows_groups_reasons_and_events() {
         let lines = [
-            "fleet demo on the fake   12s   not yet at target",
+            "fleet demo on the fake   12s   blocked",
             "",
             "group                      desired current   ready pending why",
             "large ████████████████████       5       5       5       0 ",

@@ -419,6 +419,7 @@ impl LeaseKeeper {
             halted: false,
             startup_failures: Vec::new(),
             backoffs: BTreeMap::new(),
+            causes: Vec::new(),
             ..restore_checkpoint(&spec.annotations, wall)
         };
         save_checkpoint(&mut spec.annotations, &checkpoint, wall);
