@@ -1,5 +1,5 @@
 //! S17: once a create has been rejected or has exceeded a quota, its group sends no other create
-//! until a second after that one (FAIL-3).
+//! until a second after that one (FAIL-3), unless the user resumes the fleet.
 
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, violated};
 use evenkeel::core::{
@@ -83,6 +83,11 @@ impl Invariant for PacedCreates {
                     self.record_refusal(*process, *executor);
                 }
             }
+            Fact::Input {
+                process,
+                input: Input::Desired(change),
+                ..
+            } if change.resume_after_halt => self.refused.retain(|it, _| it.0 != *process),
             Fact::Output {
                 process,
                 at,

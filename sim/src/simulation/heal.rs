@@ -42,9 +42,11 @@ impl Simulation {
             self.heal_fleet();
         }
         self.heal_processes();
+        // Resuming also ends backoffs and holds, from which a fleet has to recover by itself.
+        let is_halted = (self.controller()).is_some_and(|it| it.snapshot().is_halted());
         self.change_desired_state(DesiredChange {
             suspend: Some(false),
-            resume_after_halt: true,
+            resume_after_halt: is_halted,
             ..DesiredChange::default()
         });
         self.retract_false_registrations();
