@@ -272,11 +272,12 @@ impl ControllerModel {
                     memory,
                 } => {
                     self.failures += memory.failures.len() as u64;
-                    // COST: the previous controller suspended these groups for being idle, so this
-                    // one may release their remaining executors.
-                    let suspended_groups = memory.asleep.iter().flatten();
-                    self.released_groups
-                        .extend(suspended_groups.map(|(group, _)| group.clone()));
+                    // COST: the previous controller suspended the fleet for being idle, so this one
+                    // may release the remaining executors. The checkpoint omits targets of 0.
+                    if let Some(targets) = &memory.asleep {
+                        let groups = targets.keys().chain(self.groups.keys());
+                        self.released_groups.extend(groups.cloned());
+                    }
                     // A new incarnation begins, so retry backoffs are reset. The controller also
                     // ignored the executors of intermediate incarnations while another controller
                     // was the leader, so it has not observed their terminations.
