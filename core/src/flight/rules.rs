@@ -164,6 +164,11 @@ impl Config {
         self.rules_version >= 5
     }
 
+    /// MORE: a create that had waited for another group's turn kept the size from before that wait.
+    pub(crate) fn sizes_deferred_creates(&self) -> bool {
+        self.rules_version >= 5
+    }
+
     /// MOVE: unavailable outdated workers kept the room that displaced ones needed.
     pub(crate) fn removes_obstructing_workers(&self) -> bool {
         self.rules_version >= 5

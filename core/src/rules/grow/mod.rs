@@ -46,6 +46,14 @@ impl Reducer<'_> {
         let known = self.executors.get(&id).map(|executor| &executor.write);
         let is_new = known.is_none();
         let unclear = matches!(known, Some(Write::Retry { unclear: true, .. }));
+        let was_deferred = matches!(
+            known,
+            Some(Write::Retry {
+                tries: 0,
+                unclear: false,
+                ..
+            })
+        ) && config.sizes_deferred_creates();
         let kind = WriteKind::Create;
         if let Some(action) = action {
             self.track_action(action, id, kind, Precondition::Name, false);
@@ -78,16 +86,22 @@ impl Reducer<'_> {
             self.add(id, executor);
         } else {
             self.change(id, |reducer, executor| {
+                let group_config = config.group(group);
+                let current =
+                    (reducer.groups.get(group)).map(|it| it.grant(group_config, template));
                 // MORE: a retry never gets more than an earlier attempt, which may have succeeded.
-                if let Some(own) = executor.revocable_memory(config)
-                    && let Some(state) = reducer.groups.get(group)
-                {
-                    let group_config = config.group(group);
-                    let memory = state.grant(group_config, template).memory.min(Some(own));
-                    let grant = Grant {
+                let retried = |current: Grant| {
+                    let memory = current.memory.min(Some(executor.revocable_memory(config)?));
+                    Some(Grant {
                         memory,
                         ..executor.grant()
-                    };
+                    })
+                };
+                if let Some(grant) = if was_deferred {
+                    current
+                } else {
+                    current.and_then(retried)
+                } {
                     executor.set_grant(group_config, now, grant);
                 }
                 start(&mut executor.write);
