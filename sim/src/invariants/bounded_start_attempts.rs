@@ -2,7 +2,9 @@
 //! explains the shortfall.
 
 use super::{ConvergedFleet, Fact, FactKind, GroundTruth, Invariant, Result, violated};
-use evenkeel::core::{Group, Output, Time, observed::Input, output::Action, plan::Unmet};
+use evenkeel::core::{
+    Group, Output, Time, config::FailurePolicy, observed::Input, output::Action, plan::Unmet,
+};
 use std::collections::BTreeMap;
 
 /// Checks invariant L4.
@@ -77,7 +79,8 @@ impl Invariant for BoundedStartAttempts {
             // same again after each resume.
             let budget = failing.max_failures.filter(|_| {
                 let window = failing.failure_window;
-                window.is_none_or(|window| window.0 >= elapsed)
+                failing.on_max_failures != FailurePolicy::BackOff
+                    && window.is_none_or(|window| window.0 >= elapsed)
             });
             let per_resume = |max_failures: u64| max_failures.saturating_add(2 * target + 4);
             let within_budget = budget.is_none_or(|max_failures| {

@@ -130,7 +130,8 @@ impl Simulation {
         let is_overdue = pod.chosen_at.is_some_and(|at| now >= at.after(SILENCE));
         let has_missed_report =
             pod.missed_report_at.after(Span::seconds(5)) >= pod.last_report_at();
-        if is_overdue && (has_missed_report || pod.url != fleet.moves) {
+        let is_cut_off = now < fleet.partitioned_until || pod.url != fleet.moves;
+        if is_overdue && (has_missed_report || is_cut_off) {
             return Some("task of an unreachable worker");
         }
         // Only an operator that has started since, and that hears the worker, can protect such a task.
