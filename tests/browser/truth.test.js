@@ -1,4 +1,4 @@
-// The dashboard and the history of a fleet in trouble, or that others change at the same time.
+// The dashboard and the history of a fleet that fails, or that other clients change at the same time.
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
