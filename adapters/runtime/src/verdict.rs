@@ -65,7 +65,7 @@ pub struct ConditionView {
     pub executors: u64,
     /// A human-readable explanation.
     pub message: String,
-    /// What the operator can do.
+    /// The action that the operator can take.
     pub remedy: String,
     /// The kind of wait, if the condition is one: retry, deadline or unlimited.
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]

@@ -237,13 +237,13 @@ impl Forecast<'_> {
         };
         let drains =
             removal == Removal::Release && executor.drains_on_release(config, Why::Shrink2);
-        let fate = match executor.drain_deadline(config, snapshot.now()) {
+        let outcome = match executor.drain_deadline(config, snapshot.now()) {
             _ if executor.lifecycle.is_deleted() => "is already being deleted",
             _ if !drains => "is deleted without a drain, and may run until its grace period ends",
             Time::NEVER => "is drained without a time limit, and then deleted",
             _ => "is drained, and then deleted",
         };
-        let mut sentences = vec![format!("Executor {id} {fate}.")];
+        let mut sentences = vec![format!("Executor {id} {outcome}.")];
         sentences.extend(self.replacement(id, executor));
         sentences
     }

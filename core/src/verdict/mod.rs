@@ -149,7 +149,7 @@ pub enum Fact {
         name: Name,
         /// A description.
         message: Name,
-        /// What to do about it.
+        /// The suggested remedy.
         remedy: Name,
     },
     /// Executors of a group wait for the pool that they hire from.
@@ -165,7 +165,7 @@ pub enum Fact {
     },
 }
 
-/// What a [`Condition`] is about.
+/// The subject of a [`Condition`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Subject {
     /// The shutdown has finished.
@@ -199,11 +199,11 @@ pub enum Subject {
 /// One thing that keeps a fleet or a group from being healthy, or that is worth knowing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Condition {
-    /// What the condition is about.
+    /// The subject of the condition.
     pub subject: Subject,
     /// The affected group, or `None` for the whole fleet.
     pub group: Option<Group>,
-    /// What the condition alone would imply.
+    /// The assessment that the condition alone implies.
     pub assessment: Assessment,
     /// The number of executors affected, or 0 if that does not apply.
     pub executors: u64,

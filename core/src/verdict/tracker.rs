@@ -23,7 +23,7 @@ const SMALL_GROUP: u64 = 32;
 pub struct Tracker {
     status: Arc<Status>,
     restrictions: Vec<Condition>,
-    /// What each group's own conditions imply, unless it has none.
+    /// The assessment that each group's own conditions imply, unless it has none.
     unhealthy: BTreeMap<Group, Assessment>,
     /// The number of those groups with each assessment.
     counts: Vec<(Assessment, usize)>,

@@ -10,7 +10,7 @@ use evenkeel_core::{
 use evenkeel_port::util::lock;
 use std::{collections::BTreeMap, sync::Arc};
 
-/// What the task keeps between two assessments.
+/// The state that the task keeps between two assessments.
 #[derive(Default)]
 pub(crate) struct VerdictState {
     pub tracker: Tracker,

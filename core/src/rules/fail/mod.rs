@@ -315,7 +315,7 @@ impl GroupState {
 }
 
 impl Reducer<'_> {
-    /// FAIL-1: resumes the fleet at the engine's request. Whoever asks has probably corrected the
+    /// FAIL-1: resumes the fleet at the engine's request. The user has probably corrected the
     /// cause, so every group tries again now.
     pub(crate) fn resume_and_retry(&mut self) {
         self.resume();

@@ -25,7 +25,7 @@ use std::{collections::BTreeMap, sync::Arc};
 /// The checks visit a fleet's executors, so a larger fleet is checked once in every `size / 64` steps.
 const EXECUTORS_PER_STEP: u64 = 64;
 
-/// What one controller's inputs and outputs have shown.
+/// The facts gathered from one controller's inputs and outputs.
 #[derive(Clone, Debug, Default)]
 struct History {
     /// Whether the latest request for the Lease has failed.
