@@ -22,9 +22,8 @@ use super::{
     },
     running::Running,
     task::{
-        state::{Lease, Task, TaskResult},
+        state::{Lease, Task, TaskResult, VerdictState},
         target_saver::TargetSaver,
-        verdicts::VerdictState,
         write_permit::WritePermits,
     },
 };

@@ -330,7 +330,7 @@ fn describe(subject: &Subject) -> (String, String, &str) {
         ),
         Subject::KeepsFailing => (
             "keeps_failing",
-            "executors keep failing, and are replaced",
+            "executors keep failing",
             "fix the cause of the latest failure",
         ),
         Subject::RollingOut => ("rolling_out", "a rollout is replacing the executor", "wait"),

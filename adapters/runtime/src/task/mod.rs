@@ -13,7 +13,7 @@ pub(crate) mod target_saver;
 mod targets;
 #[cfg(test)]
 mod tests;
-pub(crate) mod verdicts;
+mod verdicts;
 mod wakeup;
 mod warnings;
 pub(crate) mod write_permit;

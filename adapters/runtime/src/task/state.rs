@@ -1,6 +1,6 @@
 //! The state of a fleet's task, and how it publishes its status and events.
 
-use super::{target_saver::TargetSaver, verdicts::VerdictState, write_permit::WritePermits};
+use super::{target_saver::TargetSaver, write_permit::WritePermits};
 use crate::{
     clock::Clock,
     credentials::Credentials,
@@ -18,6 +18,8 @@ use evenkeel_core::{
     Controller, Group, Name, RequestId, Status,
     fleet::FleetController,
     input::{Failure, LeaseResult},
+    plan::Assessment,
+    verdict::{Fact, Tracker},
 };
 use evenkeel_port::{Cluster, Observer, Step, util::lock};
 use std::{
@@ -153,4 +155,16 @@ impl Task {
         }
         let _ = self.events.send(event);
     }
+}
+
+/// The state that the task keeps between two assessments.
+#[derive(Default)]
+pub(crate) struct VerdictState {
+    pub tracker: Tracker,
+    /// The problems that front ends have reported, by name.
+    pub problems: BTreeMap<&'static str, Fact>,
+    /// The waits for pools as of the tracker's last refresh, because collecting them visits each one.
+    pub pool_waits: Vec<Fact>,
+    /// The state machine's status that was published last, and its assessment.
+    pub published: (Arc<Status>, Assessment),
 }

@@ -4,23 +4,10 @@ use super::state::Task;
 use crate::verdict::VerdictView;
 use evenkeel_core::{
     Status, Time,
-    plan::Assessment,
-    verdict::{Fact, Tracker, Verdicts},
+    verdict::{Fact, Verdicts},
 };
 use evenkeel_port::util::lock;
-use std::{collections::BTreeMap, sync::Arc};
-
-/// The state that the task keeps between two assessments.
-#[derive(Default)]
-pub(crate) struct VerdictState {
-    pub tracker: Tracker,
-    /// The problems that front ends have reported, by name.
-    pub problems: BTreeMap<&'static str, Fact>,
-    /// The waits for pools as of the tracker's last refresh, because collecting them visits each one.
-    pool_waits: Vec<Fact>,
-    /// The state machine's status that was published last, and its assessment.
-    published: (Arc<Status>, Assessment),
-}
+use std::sync::Arc;
 
 impl Task {
     fn facts(&mut self, now: Time) -> Vec<Fact> {
