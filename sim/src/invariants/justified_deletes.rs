@@ -390,6 +390,14 @@ fn is_still_draining(
             timeout => timeout,
         },
     };
+    // SERVICE: `busy_timeout` covers every drain.
+    let service =
+        (ground_truth.config.self_reporting(&record.group)).filter(|it| it.service.is_some());
+    let timeout = timeout.min(
+        service
+            .and_then(|it| it.busy_timeout)
+            .unwrap_or(Span::NEVER),
+    );
     let is_waiting = record
         .draining
         .is_some_and(|requested_at| ground_truth.now < requested_at.after(timeout));

@@ -114,6 +114,8 @@ impl VerdictIsTrue {
         ) else {
             return Ok(());
         };
+        // The backoff of a removed group ends without a notice.
+        (history.backoffs).retain(|group, _| controller.status().groups.contains_key(group));
         let groups = controller.status().groups.values();
         let size: u64 = groups.flat_map(|it| it.by_class.values()).sum();
         history.skipped_steps += 1;
