@@ -172,15 +172,17 @@ impl Workers {
 
     /// Returns whether a delete under `rule` must spare the worker while it has a task.
     fn is_protected(&self, id: ExecutorId, worker: &Worker, rule: Why, now: Time) -> bool {
+        let config = self.config.self_reporting(&worker.group);
+        let deadline = (self.chosen_at.get(&id)).zip(config.and_then(|it| it.busy_timeout));
+        let has_time = deadline.is_none_or(|(chosen_at, timeout)| now < chosen_at.after(timeout));
         match rule {
             Why::Shrink1 => true,
-            Why::Shrink2 | Why::Roll => {
-                let config = self.config.self_reporting(&worker.group);
-                let timeout = config.and_then(|config| config.busy_timeout);
-                let deadline = self.chosen_at.get(&id).zip(timeout);
-                deadline.is_none_or(|(chosen_at, timeout)| now < chosen_at.after(timeout))
+            Why::Shrink2 | Why::Roll => has_time,
+            // SERVICE: `busy_timeout` covers every drain.
+            Why::Shrink4 => {
+                self.config.shrinking.drain_timeout == Span::AUTO
+                    && (has_time || self.config.service(&worker.group).is_none())
             }
-            Why::Shrink4 => self.config.shrinking.drain_timeout == Span::AUTO,
             // GROW-6: a worker that got no grant within `register_timeout` has failed to start.
             Why::Grow6 => {
                 let timeout = self.config.growing.register_timeout;
@@ -221,7 +223,7 @@ impl Engine for Workers {
     /// Workers receive no notices. This only records when the deadline of W1 starts.
     fn told(&mut self, notice: &Notice, ctx: &mut EngineContext<'_>) {
         if let Notice::Drain { executor, why, .. } = notice
-            && matches!(why, Why::Shrink2 | Why::Roll)
+            && matches!(why, Why::Shrink2 | Why::Shrink4 | Why::Roll)
         {
             self.chosen_at.entry(*executor).or_insert(ctx.now);
         }

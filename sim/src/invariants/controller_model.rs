@@ -501,7 +501,10 @@ impl ControllerModel {
     /// WORK: a worker's report counts only once the controller has seen its pod running.
     fn on_work_report(&mut self, work: WorkReport) {
         let known = self.executors.get(&work.executor);
-        if !known.is_some_and(|record| record.started) {
+        // A ghost is drained without having been reported as started.
+        let confirms =
+            |it: &ExecutorRecord| work.state == WorkState::Drained && it.draining.is_some();
+        if !known.is_some_and(|record| record.started || confirms(record)) {
             return;
         }
         let is_suspended = self.suspended;
