@@ -205,11 +205,14 @@ impl FleetController {
             secrets.on_input(&input);
         }
         self.shutdown.on_input(&input);
-        let has_pods = match &input {
+        let listed = match &input {
             Input::Listed {
                 outcome: Ok(listing),
                 ..
-            } => Some(!listing.pods.is_empty()),
+            } => {
+                let pods = listing.owners.keys().filter(|it| it.kind == "Pod");
+                Some((!listing.pods.is_empty(), pods.cloned().collect()))
+            }
             _ => None,
         };
         let (was_held, shutdown) = (self.is_leader(), self.controller.desired().shutdown);
@@ -224,8 +227,11 @@ impl FleetController {
         for output in &outputs {
             self.on_output(output.clone());
         }
-        if let Some(has_pods) = has_pods.filter(|_| self.controller.snapshot().is_acting()) {
-            self.ownership.on_list(has_pods, &mut self.outbox);
+        if let Some((has_pods, pod_owners)) =
+            listed.filter(|_| self.controller.snapshot().is_acting())
+        {
+            self.ownership
+                .on_list(has_pods, pod_owners, &mut self.outbox);
         }
         self.run();
         outputs

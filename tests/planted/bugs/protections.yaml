@@ -59,6 +59,9 @@ owned-by-the-old-pod:
     - file: core/src/fleet/owner/binding.rs
       text: "self.has_dependents = owner.as_ref().is_some_and(|it| it.kind == \"Pod\");"
       becomes: "self.has_dependents = !PLANTED && owner.as_ref().is_some_and(|it| it.kind == \"Pod\");"
+    - file: core/src/fleet/owner/binding.rs
+      text: "self.strays = owners;"
+      becomes: "self.strays = if PLANTED { Vec::new() } else { owners };"
 
 left-executors-expire:
   rule: LIVE-4

@@ -26,6 +26,10 @@ pub(super) struct TimerBinding {
     recorded: Option<Option<OwnerReference>>,
     /// Whether that owner is a pod that may still own objects.
     has_dependents: bool,
+    /// Other pods that the latest list has shown as owners, as after an earlier driver's late create.
+    strays: Vec<OwnerReference>,
+    /// Whether the driver lacks the permission to move objects.
+    is_move_forbidden: bool,
     /// The anchor that new objects get. It stays while the anchor is read again.
     anchor: Option<OwnerReference>,
     lane: Lane,
@@ -48,6 +52,11 @@ impl TimerBinding {
     pub fn on_new_lifetime(&mut self) {
         self.expiry.on_new_goal();
         self.lane.wake();
+    }
+
+    /// Records the pods that are the only owners of listed executors.
+    pub fn on_list(&mut self, owners: Vec<OwnerReference>) {
+        self.strays = owners;
     }
 
     fn pod(&self) -> Option<OwnerReference> {
@@ -110,7 +119,16 @@ impl TimerBinding {
                 let from = from.clone();
                 Some(Request::MoveDependents { from, to })
             }
-            _ => (*recorded != chosen).then_some(Request::SetLeaseOwner(chosen)),
+            _ if *recorded != chosen => Some(Request::SetLeaseOwner(chosen)),
+            _ if *lifetime != Lifetime::Driver || self.is_move_forbidden => None,
+            _ => {
+                let from = self
+                    .strays
+                    .iter()
+                    .find(|it| Some(*it) != to.as_ref())?
+                    .clone();
+                Some(Request::MoveDependents { from, to })
+            }
         }
     }
 
@@ -191,12 +209,15 @@ impl TimerBinding {
                 self.has_dependents = owner.as_ref().is_some_and(|it| it.kind == "Pod");
                 self.recorded = Some(owner);
             }
-            (_, Response::Done) => self.has_dependents = false,
+            (Request::MoveDependents { from, .. }, Response::Done) => {
+                self.has_dependents = false;
+                self.strays.retain(|it| *it != from);
+            }
             (
                 Request::MoveDependents { from, .. },
                 Response::Failed(LifetimeError::Failed(Failure::Forbidden)),
             ) => {
-                self.has_dependents = false;
+                (self.has_dependents, self.is_move_forbidden) = (false, true);
                 outbox.warn(Warning::StillOwnedBy(from));
             }
             (_, response) => return self.lane.fail(now, response.into_error()),

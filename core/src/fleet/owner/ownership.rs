@@ -154,8 +154,17 @@ impl Ownership {
         }
     }
 
-    pub fn on_list(&mut self, has_pods: bool, outbox: &mut Outbox) {
+    /// `pod_owners` are the pods that are the only owners of listed executors.
+    pub fn on_list(
+        &mut self,
+        has_pods: bool,
+        pod_owners: Vec<OwnerReference>,
+        outbox: &mut Outbox,
+    ) {
         self.idle = None;
+        if let Some(binding) = self.timers_mut() {
+            binding.on_list(pod_owners);
+        }
         if !matches!(self.binder, Binder::None) {
             self.current.on_list(has_pods, outbox);
         }
