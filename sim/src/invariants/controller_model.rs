@@ -512,6 +512,8 @@ impl ControllerModel {
         if work.state == WorkState::Drained {
             (record.drained, record.released) = (true, true);
             record.drained_while_unwanted |= is_suspended;
+            // SERVICE: a process of a pool leaves on its own, and its pod has then reported.
+            record.registered |= work.source.reporter().is_some_and(|it| it.is_named());
         } else if !record.marked_for_deletion || record.conditional_delete {
             record.registered = true;
         }
