@@ -61,8 +61,11 @@ impl Tally {
                     None => {}
                 }
             }
-            Event::Notice(Notice::Lost { cause, .. }) => {
+            Event::Notice(Notice::Lost {
+                cause, evidence, ..
+            }) => {
                 *self.so_far.lost.entry(cause.name()).or_default() += 1;
+                self.so_far.cut += u64::from(evidence.cut.is_some());
             }
             Event::Notice(Notice::Raised(finding)) => {
                 self.so_far.findings.insert(finding.clone());
@@ -124,6 +127,8 @@ pub struct Summary {
     pub deleted: u64,
     /// Executors lost, by cause.
     pub lost: BTreeMap<&'static str, u64>,
+    /// Number of lost executors whose tasks were cut by a deadline.
+    pub cut: u64,
     /// Requests sent, by verb.
     pub api_calls: BTreeMap<&'static str, u64>,
     /// All findings raised during the run.

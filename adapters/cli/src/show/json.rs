@@ -175,7 +175,7 @@ mod tests {
             r#"{"type":"notice","seconds":0.05,"notice":"halted"}"#,
             r#"{"type":"status","seconds":0.06,"at_target":false,"findings":[],"groups":{},"problems":[],"verdict":{"action":"none","state":"unknown"}}"#,
             r#"{"type":"stopping","seconds":0.07,"shutdown":"drain","why":"stopped"}"#,
-            r#"{"type":"summary","verdict":{"state":"unknown","action":"none"},"at_target":false,"seconds_to_target":null,"created":0,"deleted":0,"lost":{},"api_calls":{},"findings":[]}"#,
+            r#"{"type":"summary","verdict":{"state":"unknown","action":"none"},"at_target":false,"seconds_to_target":null,"created":0,"deleted":0,"lost":{},"cut":0,"api_calls":{},"findings":[]}"#,
         ];
         assert_eq!(text.lines().collect::<Vec<_>>(), expected);
     }

@@ -222,6 +222,10 @@ pub fn summary_lines(summary: &Summary) -> Vec<String> {
         format!("lost: {}", counts(&summary.lost)),
         format!("API calls: {}", counts(&summary.api_calls)),
     ];
+    if summary.cut > 0 {
+        let executors = messages::executors(summary.cut);
+        lines.insert(1, format!("a deadline has cut the tasks of {executors}"));
+    }
     let findings = summary.findings.iter().map(messages::finding);
     lines.extend(findings.map(|finding| format!("finding during this run: {finding}")));
     lines
@@ -234,7 +238,7 @@ mod tests {
         ExecutorId, Time,
         input::Failure,
         observed::Outcome,
-        output::{Action, Cause, Evidence, Notice},
+        output::{Action, Cause, Cut, CutBy, Evidence, Notice},
         plan::{Class, GroupStatus, Unfilled, Unmet},
     };
     use evenkeel_driver::command::Tally;
@@ -261,6 +265,27 @@ mod tests {
             State::Progressing
         };
         Arc::new(status)
+    }
+
+    #[test]
+    fn summary_counts_the_tasks_that_were_cut() {
+        let cut = Cut {
+            deadline: CutBy::GracePeriod,
+            after: Span(1000),
+        };
+        let mut tally = Tally::default();
+        for (number, cut) in [(1, None), (2, Some(cut))] {
+            tally.record_event(&Event::Notice(Notice::Lost {
+                executor: ExecutorId::new(1, number),
+                cause: Cause::OomKilled,
+                evidence: Arc::new(Evidence {
+                    cut,
+                    ..Evidence::default()
+                }),
+            }));
+        }
+        let lines = summary_lines(&tally.summary(false, BTreeMap::new()));
+        assert_eq!(lines[1], "a deadline has cut the tasks of 1 executor");
     }
 
     #[test]
