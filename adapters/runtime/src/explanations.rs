@@ -287,7 +287,7 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
         Reason::WaitingForTasks => [
             "finishing tasks",
             "the executor was chosen for removal, but may still have a task",
-            "wait, kill the executor, or limit the wait with drain_timeout or busy_timeout",
+            "wait, kill the executor, or set drain_timeout (busy_timeout for a worker's scale-in or rollout)",
         ],
         Reason::Terminating => [
             "terminating",

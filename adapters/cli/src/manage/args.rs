@@ -58,8 +58,8 @@ After the executors are shut down, it starts with the fleet file's targets.
 
 Exit status:
   0    the targets were set; the command does not wait for the executors
-  2    invalid usage, an ambiguous fleet name, an unknown group, or a
-       rejected token
+  2    invalid usage, an ambiguous fleet name, an unknown group, a rejected
+       token, or a request that can have no effect
   3    the fleet is not running, or its control API is unreachable";
 
 pub const ROLL_USAGE: &str = "evenkeel roll [OPTIONS] [FLEET] GROUP";
@@ -73,8 +73,8 @@ Examples:
 
 Exit status:
   0    the rollout was requested; the command does not wait for it
-  2    invalid usage, an ambiguous fleet name, an unknown group, or a
-       rejected token
+  2    invalid usage, an ambiguous fleet name, an unknown group, a rejected
+       token, or a request that can have no effect
   3    the fleet is not running, or its control API is unreachable";
 
 pub const KILL_USAGE: &str = "evenkeel kill [OPTIONS] [FLEET] EXECUTOR...";
@@ -133,7 +133,8 @@ Examples:
 
 Exit status:
   0    the fleet is suspended; the command does not wait for the executors
-  2    invalid usage, an ambiguous fleet name, or a rejected token
+  2    invalid usage, an ambiguous fleet name, a rejected token, or a request
+       that can have no effect
   3    the fleet is not running, or its control API is unreachable";
 
 pub const RESUME_HELP: &str = "\
@@ -150,7 +151,8 @@ so the fleet tries again at once.
 
 Exit status:
   0    the fleet was resumed, or was neither suspended nor halted
-  2    invalid usage, an ambiguous fleet name, or a rejected token
+  2    invalid usage, an ambiguous fleet name, a rejected token, or a request
+       that can have no effect
   3    the fleet is not running, or its control API is unreachable";
 
 pub const STOP_HELP: &str = "\
