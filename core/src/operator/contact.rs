@@ -6,7 +6,7 @@
 
 use crate::{
     Snapshot,
-    observed::{Reporter, WorkReport},
+    observed::{Reporter, WorkReport, WorkerPod},
     types::{ExecutorId, Span, Time},
     work::{WorkReply, WorkState},
 };
@@ -165,15 +165,27 @@ impl Contact {
         self.heard_at.max(listens_since).after(SILENCE)
     }
 
+    /// Returns whether the pod records a program that has not reported to this operator.
+    fn has_unheard_program(&self, pod: &WorkerPod) -> bool {
+        let mut recorded = pod.reporters.iter().flat_map(BTreeMap::keys);
+        recorded.any(|it| pod.records(*it) && !self.programs.contains_key(&Some(*it)))
+    }
+
     /// Interprets the pod's silence. With `is_misdirected`, it has another operator's address.
-    pub fn interpret(&self, habit: Option<Habit>, is_misdirected: bool) -> Silence {
+    pub fn interpret(
+        &self,
+        pod: Option<&WorkerPod>,
+        habit: Option<Habit>,
+        is_misdirected: bool,
+    ) -> Silence {
         let programs = || self.programs.values();
         let all = |holds: fn(&Program) -> bool| !self.programs.is_empty() && programs().all(holds);
+        let may_hide_task = pod.is_some_and(|it| self.has_unheard_program(it));
         if all(|it| it.stops >= RECEIVED_STOPS || it.state == WorkState::Drained) {
             Silence::Expected
         } else if is_misdirected
             || habit == Some(Habit::Steady)
-            || all(|it| it.state != WorkState::Busy)
+            || all(|it| it.state != WorkState::Busy) && !may_hide_task
         {
             Silence::Unreachable
         } else if programs().any(|it| it.busy_reports > 1) {

@@ -519,7 +519,8 @@ impl FleetOperator {
         let is_misdirected = url.is_some() && url != self.spec.url;
         let habit = self.memory.habits.get(&state.template()).copied();
         let silent_at = contact.silent_at(self.listens_since);
-        Some((silent_at, contact.interpret(habit, is_misdirected)))
+        let silence = contact.interpret(state.worker_pod(), habit, is_misdirected);
+        Some((silent_at, silence))
     }
 
     /// Ends a worker's drain with SIGTERM if that is due. Returns whether it is.
@@ -560,10 +561,7 @@ impl FleetOperator {
         let report = WorkReport::new(id, WorkState::Drained, None).with_source(Source::Sigterm);
         self.outbox.push(Command::Report(report));
         if let Some((reason, cause)) = end.describe().filter(|_| !drain.is_announced) {
-            let note = format!(
-                "pod {} was deleted, because {cause}",
-                id.pod_name(&self.fleet)
-            );
+            let note = format!("deleting pod {}, because {cause}", id.pod_name(&self.fleet));
             self.outbox.push(Command::Warn(reason, note));
         }
         if let Some(drain) = self.workers.get_mut(&id).and_then(|it| it.drain.as_mut()) {
