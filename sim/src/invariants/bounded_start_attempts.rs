@@ -86,6 +86,8 @@ impl Invariant for BoundedStartAttempts {
             let within_budget = budget.is_none_or(|max_failures| {
                 attempts <= per_resume(max_failures).saturating_mul(1 + self.resumes)
             });
+            // A resume also ends the backoff.
+            let before_backoff = before_backoff.saturating_mul(1 + self.resumes);
             if attempts > 2 * (probes + before_backoff) + 4 || !within_budget {
                 return violated(format!(
                     "group {group} can never start, but had {attempts} creates in {} s",

@@ -27,6 +27,16 @@ pub fn unconverged_reason(
     if !model.has_desired_state {
         return Some("the engine has not sent the desired state".to_owned());
     }
+    // GROW-7: without a timeout, pods wait for a new node for as long as a broken group keeps the
+    // existing ones excluded.
+    let waits_for_new_node = !converged.broken_groups.is_empty()
+        && ground_truth.config.growing.avoided_node_timeout.is_none()
+        && converged
+            .controller
+            .snapshot()
+            .excluded_nodes()
+            .next()
+            .is_some();
     let mut live: BTreeMap<&Group, u64> = BTreeMap::new();
     let mut pending_upgrade = None;
     for pod in ground_truth.pods.values() {
@@ -36,6 +46,9 @@ pub fn unconverged_reason(
         let Some((id, group)) = pod.executor.zip(group) else {
             continue;
         };
+        if waits_for_new_node && view.node.is_none() {
+            return None;
+        }
         let record = model.executors.get(&id);
         // If the targets exceed the fleet's limit, a draining executor may hold a slot that another
         // group needs.

@@ -163,6 +163,8 @@ fn check_fleet_limit(ground_truth: &GroundTruth, model: &ControllerModel) -> Res
                 || omitted
                 || record.rejected && record.observed_revision.is_none()
                 || record.is_missing()
+                // SEE-3: a create that arrives after its pod's delete and a list makes a ghost.
+                || record.marked_for_deletion && record.omitted_after_create && record.uid.is_none()
                 || record
                     .end
                     .as_ref()

@@ -7,12 +7,14 @@
 use super::{Fact, FactKind, GroundTruth, Invariant, Result, ground_truth::ActualPod, violated};
 use evenkeel::core::{
     Output,
-    output::{Action, Notice},
+    output::{Action, LeaseOperation, Notice},
 };
 
 /// Checks invariant S3.
 #[derive(Clone, Debug, Default)]
-pub struct UniqueIds;
+pub struct UniqueIds {
+    was_lease_removed: bool,
+}
 
 impl Invariant for UniqueIds {
     fn name(&self) -> &'static str {
@@ -23,6 +25,10 @@ impl Invariant for UniqueIds {
         &[FactKind::Output]
     }
 
+    fn is_stateful(&self) -> bool {
+        true
+    }
+
     fn check(&mut self, fact: &Fact<'_>, ground_truth: &GroundTruth) -> Result {
         let Fact::Output {
             process, output, ..
@@ -30,6 +36,7 @@ impl Invariant for UniqueIds {
         else {
             return Ok(());
         };
+        self.was_lease_removed |= matches!(output, Output::Lease(LeaseOperation::Remove));
         match output {
             Output::Execute {
                 action: Action::Create { executor, .. },
@@ -37,6 +44,8 @@ impl Invariant for UniqueIds {
             } => {
                 match ground_truth.ids.get(executor) {
                     None => {}
+                    // LIVE-4: a controller that acquires a removed Lease starts a new fleet.
+                    Some(first) if first != process && self.was_lease_removed => {}
                     Some(first) if first != process => {
                         return violated(format!(
                             "process {process} issued a create for executor {executor}, but \
