@@ -561,7 +561,10 @@ impl FleetOperator {
         let report = WorkReport::new(id, WorkState::Drained, None).with_source(Source::Sigterm);
         self.outbox.push(Command::Report(report));
         if let Some((reason, cause)) = end.describe().filter(|_| !drain.is_announced) {
-            let note = format!("deleting pod {}, because {cause}", id.pod_name(&self.fleet));
+            let note = format!(
+                "pod {} is being deleted, because {cause}",
+                id.pod_name(&self.fleet)
+            );
             self.outbox.push(Command::Warn(reason, note));
         }
         if let Some(drain) = self.workers.get_mut(&id).and_then(|it| it.drain.as_mut()) {
