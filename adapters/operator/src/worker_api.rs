@@ -340,6 +340,10 @@ async fn report(
     let report = report.with_source(origin.source(&headers));
     let (handle, report) = (&endpoint.handle, report.with_load(load(&headers)?));
     let snapshot = handle.snapshot().await?;
+    // The reply `wait` would keep a new worker from its tasks for as long as this lasts.
+    if !snapshot.is_acting() {
+        return Err(unavailable("this operator does not hold the Fleet's Lease"));
+    }
     if pod.is_namesake(&snapshot, executor) {
         return Ok("wait");
     }

@@ -27,6 +27,25 @@ async fn until_interrupted(cluster: &Cluster, worker: &Worker, reason: &str) {
     cluster.until_ok(&event).await;
 }
 
+/// A worker that gets errors takes tasks after 10 seconds, but one that gets `wait` never does.
+#[tokio::test(flavor = "multi_thread")]
+async fn reports_fail_while_the_operator_lacks_the_lease() {
+    if should_skip_without_kubectl("reports_fail_while_the_operator_lacks_the_lease") {
+        return;
+    }
+    let (cluster, _) = start_cluster().await;
+    let worker = start_fleet(&cluster, 1).await.remove(0);
+    let taken = json!({"spec": {"holderIdentity": "other", "leaseDurationSeconds": 3600}});
+    let lease = format!("{LEASES}/shop/leases/evenkeel-tasks");
+    cluster.admin.merge(&lease, &taken).await.expect("a Lease");
+    let path = format!("{}?state=idle", worker.path);
+    let is_refused = async || {
+        let (code, message) = cluster.post(&path, &worker.token).await;
+        code == 503 && message.contains("does not hold the Fleet's Lease")
+    };
+    cluster.until("the report fails", is_refused).await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn evictions_are_paced_and_limited() {
     if should_skip_without_kubectl("evictions_are_paced_and_limited") {
