@@ -23,10 +23,10 @@ use crate::{
     config::{Config, EngineMode, GroupConfig},
     controller::Controller,
     input::{EngineReport, Shutdown},
-    observed::{Input, Outcome, Refusal, Report},
+    observed::{Input, Outcome, PodView, Refusal, Report, WatchEvent},
     output::{Action, Cause, LeaseOperation, Notice, Output},
     plan::Status,
-    types::{Group, Name, Span, Time},
+    types::{ExecutorId, Group, Name, Span, Time},
     verdict::Fact,
 };
 use std::{collections::BTreeMap, sync::Arc};
@@ -213,6 +213,13 @@ impl FleetController {
                 let pods = listing.owners.keys().filter(|it| it.kind == "Pod");
                 Some((!listing.pods.is_empty(), pods.cloned().collect()))
             }
+            Input::Watched {
+                event: WatchEvent::Seen(pod),
+                ..
+            } if self.is_late(pod) => {
+                self.ownership.on_late_pod();
+                None
+            }
             _ => None,
         };
         let (was_held, shutdown) = (self.is_leader(), self.controller.desired().shutdown);
@@ -235,6 +242,19 @@ impl FleetController {
         }
         self.run();
         outputs
+    }
+
+    /// Returns whether a pod belongs to an earlier incarnation, and was unknown so far.
+    fn is_late(&self, pod: &PodView) -> bool {
+        let snapshot = self.controller.snapshot();
+        let id = pod
+            .labels
+            .executor
+            .as_deref()
+            .and_then(|it| it.parse().ok());
+        id.is_some_and(|id: ExecutorId| {
+            id.incarnation < snapshot.incarnation() && snapshot.executor(id).is_none()
+        })
     }
 
     fn is_leader(&self) -> bool {

@@ -28,6 +28,8 @@ pub(super) struct TimerBinding {
     has_dependents: bool,
     /// Other pods that the latest list has shown as owners, as after an earlier driver's late create.
     strays: Vec<OwnerReference>,
+    /// The pod from which objects were last moved.
+    previous: Option<OwnerReference>,
     /// Whether the driver lacks the permission to move objects.
     is_move_forbidden: bool,
     /// The anchor that new objects get. It stays while the anchor is read again.
@@ -57,6 +59,13 @@ impl TimerBinding {
     /// Records the pods that are the only owners of listed executors.
     pub fn on_list(&mut self, owners: Vec<OwnerReference>) {
         self.strays = owners;
+    }
+
+    /// Repeats the last move, because an earlier driver's create has arrived since.
+    pub fn on_late_pod(&mut self) {
+        let previous = self.previous.clone();
+        self.strays
+            .extend(previous.filter(|it| !self.strays.contains(it)));
     }
 
     fn pod(&self) -> Option<OwnerReference> {
@@ -212,6 +221,7 @@ impl TimerBinding {
             (Request::MoveDependents { from, .. }, Response::Done) => {
                 self.has_dependents = false;
                 self.strays.retain(|it| *it != from);
+                self.previous = Some(from);
             }
             (
                 Request::MoveDependents { from, .. },

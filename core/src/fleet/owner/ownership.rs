@@ -154,6 +154,14 @@ impl Ownership {
         }
     }
 
+    /// Notes that the watch has shown a new pod of an earlier incarnation.
+    pub fn on_late_pod(&mut self) {
+        self.idle = None;
+        if let Some(binding) = self.timers_mut() {
+            binding.on_late_pod();
+        }
+    }
+
     /// `pod_owners` are the pods that are the only owners of listed executors.
     pub fn on_list(
         &mut self,
