@@ -36,8 +36,11 @@ pub struct MemoryAfterOom {
 struct Placement {
     /// The groups that have an executor on a node.
     scheduled: BTreeSet<Group>,
-    /// For each group and enlarged size, when its oldest pod without a node was created.
-    waiting_since: BTreeMap<(Group, u64), Time>,
+    /// For each group and enlarged size, the age of its oldest pod without a node. A pod may be older
+    /// than the process's clock.
+    waited: BTreeMap<(Group, u64), Span>,
+    /// The time of those ages.
+    at: Time,
 }
 
 impl Placement {
@@ -47,6 +50,7 @@ impl Placement {
         if groups.all(|group| group.more_memory.is_none()) {
             return placement;
         }
+        placement.at = snapshot.now();
         for (_, executor) in snapshot.executors() {
             let group = executor.group();
             if executor.node().is_some() {
@@ -54,10 +58,9 @@ impl Placement {
             } else if let Some(memory) = executor.grant().memory
                 && let Some(age) = executor.age(snapshot.now())
             {
-                let created = snapshot.now().before(age);
-                let oldest = placement.waiting_since.entry((group.clone(), memory));
-                let oldest = oldest.or_insert(created);
-                *oldest = created.min(*oldest);
+                let oldest = placement.waited.entry((group.clone(), memory));
+                let oldest = oldest.or_insert(age);
+                *oldest = age.max(*oldest);
             }
         }
         placement
@@ -117,12 +120,10 @@ impl MemoryAfterOom {
             }
             let is_justified = match refused.why {
                 MemoryRefusal::NoNode => placements.iter().any(|placement| {
-                    let since = placement
-                        .waiting_since
-                        .get(&(group.clone(), refused.memory));
-                    since
-                        .zip(timeout)
-                        .is_some_and(|(since, wait)| since.after(wait) <= snapshot.now())
+                    let age = placement.waited.get(&(group.clone(), refused.memory));
+                    let elapsed = snapshot.now().since(placement.at);
+                    age.zip(timeout)
+                        .is_some_and(|(age, wait)| age.0.saturating_add(elapsed.0) >= wait.0)
                 }),
                 MemoryRefusal::OtherGroup => self.refusal == Some(MemoryRefusal::Quota),
                 why => self.refusal == Some(why),
