@@ -70,6 +70,11 @@ impl Invariant for PendingLimit {
             fleet_pending += u64::from(!exempt);
             group_pending += u64::from(pod_group == Some(group));
         }
+        // GROW-2: another group may have taken that slot while the probe waited for its claim.
+        if has_fallbacks && ground_truth.config.group(group).claims.is_some() {
+            let mut ids = ground_truth.pods.values().filter_map(|pod| pod.executor);
+            fleet_pending -= u64::from(ids.any(|id| !ground_truth.ids.contains_key(&id)));
+        }
         if group_limit.is_some_and(|limit| group_pending > limit) {
             return violated(format!(
                 "group {group} has {group_pending} pending executors, but its limit is \
