@@ -551,7 +551,10 @@ impl ControllerModel {
         // the same name.
         let is_other_pod = record.uid.as_ref().is_some_and(|uid| *uid != view.uid);
         if is_other_pod && record.gone && record.creates == 0 {
+            // SEE-3: a list may already have shown this pod as a ghost, which then drains.
+            let drains = record.draining.filter(|_| record.ghost_or_unlabeled);
             *record = ExecutorRecord::default();
+            (record.draining, record.ghost_or_unlabeled) = (drains, drains.is_some());
         }
         record.observe_stop(view);
         // Earlier observations of an executor that is not adopted yet are discarded. Its history
