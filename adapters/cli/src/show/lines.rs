@@ -238,7 +238,7 @@ mod tests {
         ExecutorId, Time,
         input::Failure,
         observed::Outcome,
-        output::{Action, Cause, Cut, CutBy, Evidence, Notice},
+        output::{Action, Cause, Evidence, Notice},
         plan::{Class, GroupStatus, Unfilled, Unmet},
     };
     use evenkeel_driver::command::Tally;
@@ -269,10 +269,8 @@ mod tests {
 
     #[test]
     fn summary_counts_the_tasks_that_were_cut() {
-        let cut = Cut {
-            deadline: CutBy::GracePeriod,
-            after: Span(1000),
-        };
+        let cut = r#"{"deadline": "grace_period", "after": 1000}"#;
+        let cut = serde_json::from_str(cut).expect("a cut");
         let mut tally = Tally::default();
         for (number, cut) in [(1, None), (2, Some(cut))] {
             tally.record_event(&Event::Notice(Notice::Lost {
