@@ -236,7 +236,7 @@ mod tests {
         let summary = tally.summary(true, BTreeMap::from([("create", 2)]));
         assert_eq!(
             serde_json::to_string(&summary).expect("JSON"),
-            r#"{"type":"summary","verdict":{"state":"unknown","action":"none"},"at_target":true,"seconds_to_target":12.34,"created":1,"deleted":1,"lost":{"oom_killed":1},"api_calls":{"create":2},"findings":["suspicious_loss"]}"#
+            r#"{"type":"summary","verdict":{"state":"unknown","action":"none"},"at_target":true,"seconds_to_target":12.34,"created":1,"deleted":1,"lost":{"oom_killed":1},"cut":0,"api_calls":{"create":2},"findings":["suspicious_loss"]}"#
         );
     }
 }
