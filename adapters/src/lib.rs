@@ -111,7 +111,7 @@ pub use evenkeel_runtime::{
 
 /// Runs tasks on a fleet's executors, through connections of any type `C`.
 ///
-/// The engine [adds](Self::add) each executor's connection, and [runs](Self::run) a task by borrowing
+/// The engine adds each executor's connection, and runs a task by borrowing
 /// one. `Workers` reports the executors as registered, busy, idle, drained or failed, and runs a task
 /// elsewhere if its connection fails or its executor is lost. **A task may run more than once.**
 ///
