@@ -284,6 +284,10 @@ impl Trial {
         let updated = count(&self.sides[1], |pod| {
             pod.is_ready() && pod.version == version
         });
+        // A worker that has been asked to stop no longer counts for the Fleet.
+        let staying = count(&self.sides[1], |pod| {
+            pod.is_ready() && pod.version == version && !pod.is_stopping
+        });
         // A worker that does not run cannot show whether it has been chosen.
         let is_outdated =
             |pod: &Pod| pod.version != version && !pod.is_deleting && !pod.is_stopping;
@@ -300,7 +304,7 @@ impl Trial {
             "counts pods that are not Ready"
         } else if is_ready && (updated < self.replicas || takes_tasks) {
             "is Ready too early"
-        } else if !is_ready && updated >= self.replicas && !may_take_tasks {
+        } else if !is_ready && staying >= self.replicas && !may_take_tasks {
             "is not Ready, although its pods are"
         } else if is_stalled && !is_ready && condition(&fleet, "Stalled").is_none() {
             "is not Stalled, although the Deployment's is"
