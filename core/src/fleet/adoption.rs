@@ -128,7 +128,7 @@ fn deletes_of(listing: &Listing, uids: &BTreeSet<Uid>) -> Vec<Write> {
     let pods = listing.pods.iter().filter(|pod| uids.contains(&pod.uid));
     let deletes = pods.filter(|pod| pod.deleting.is_none()).filter_map(|pod| {
         Some(Write::Collect {
-            executor: pod.labels.executor.as_ref()?.parse().ok()?,
+            executor: pod.executor_id()?,
             uid: pod.uid.clone(),
             revision: pod.revision,
         })

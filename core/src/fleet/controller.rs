@@ -26,7 +26,7 @@ use crate::{
     observed::{Input, Outcome, PodView, Refusal, Report, WatchEvent},
     output::{Action, Cause, LeaseOperation, Notice, Output},
     plan::Status,
-    types::{ExecutorId, Group, Name, Span, Time},
+    types::{Group, Name, Span, Time},
     verdict::Fact,
 };
 use std::{collections::BTreeMap, sync::Arc};
@@ -247,12 +247,7 @@ impl FleetController {
     /// Returns whether a pod belongs to an earlier incarnation, and was unknown so far.
     fn is_late(&self, pod: &PodView) -> bool {
         let snapshot = self.controller.snapshot();
-        let id = pod
-            .labels
-            .executor
-            .as_deref()
-            .and_then(|it| it.parse().ok());
-        id.is_some_and(|id: ExecutorId| {
+        pod.executor_id().is_some_and(|id| {
             id.incarnation < snapshot.incarnation() && snapshot.executor(id).is_none()
         })
     }

@@ -65,10 +65,7 @@ fn is_starting(snapshot: &Snapshot, id: ExecutorId) -> bool {
 /// Returns a pod's executor, and whether it may wait for its Secret.
 fn describe(pod: &PodView) -> Option<(ExecutorId, Option<bool>)> {
     let is_waiting = (pod.conditions.waiting.iter()).any(|it| **it == *CONFIG_ERROR);
-    Some((
-        pod.labels.executor.as_ref()?.parse().ok()?,
-        Some(is_waiting),
-    ))
+    Some((pod.executor_id()?, Some(is_waiting)))
 }
 
 impl Secrets {

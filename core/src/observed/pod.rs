@@ -83,6 +83,11 @@ pub struct PodView {
 }
 
 impl PodView {
+    /// Returns the id in the pod's label, if that is valid.
+    pub(crate) fn executor_id(&self) -> Option<ExecutorId> {
+        self.labels.executor.as_ref()?.parse().ok()
+    }
+
     /// Returns the view of a pod that the server has just created: pending and unscheduled.
     #[must_use]
     pub fn accepted(name: Name, labels: Labels, uid: Uid, revision: Revision) -> Self {
