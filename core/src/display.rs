@@ -108,6 +108,21 @@ pub fn quotes_output(cause: &Cause) -> bool {
     }
 }
 
+/// Formats a number of executors, such as `3 executors`.
+#[must_use]
+pub fn executors(count: u64) -> String {
+    pluralize(count, "executor")
+}
+
+/// Formats a count with a singular or plural noun, such as `3 groups`.
+#[must_use]
+pub fn pluralize(count: u64, noun: &str) -> String {
+    match count {
+        1 => format!("1 {noun}"),
+        count => format!("{count} {noun}s"),
+    }
+}
+
 /// Shortens the message of an end with this cause to about `max` characters, and keeps its lines.
 pub fn excerpt(cause: &Cause, message: &str, max: usize) -> String {
     let message = message.trim_end();

@@ -7,6 +7,7 @@ use crate::{
     verdict::headline,
 };
 use evenkeel_api::waits::of_refusal;
+pub use evenkeel_core::display::{executors, pluralize};
 use evenkeel_core::{
     Group, Span, Status,
     input::Failure,
@@ -183,21 +184,6 @@ pub fn some(items: impl ExactSizeIterator<Item = String>, max: usize, separator:
     let mut items: Vec<_> = items.take(max).collect();
     items.extend((more > 0).then(|| format!("and {more} more")));
     items.join(separator)
-}
-
-/// Formats a number of executors, such as `3 executors`.
-#[must_use]
-pub fn executors(count: u64) -> String {
-    pluralize(count, "executor")
-}
-
-/// Formats a count with a singular or plural noun, such as `3 groups`.
-#[must_use]
-pub fn pluralize(count: u64, noun: &str) -> String {
-    match count {
-        1 => format!("1 {noun}"),
-        count => format!("{count} {noun}s"),
-    }
 }
 
 #[cfg(test)]

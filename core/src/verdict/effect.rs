@@ -6,6 +6,7 @@ use super::{Condition, Subject, fleet};
 use crate::{
     config::EngineMode,
     controller::Controller,
+    display::executors,
     input::{Removal, Shutdown},
     output::Why,
     plan::Reason,
@@ -105,10 +106,6 @@ impl Request {
 struct Forecast<'a> {
     controller: &'a Controller,
     restrictions: Vec<Condition>,
-}
-
-fn executors(count: u64) -> String {
-    format!("{count} executor{}", if count == 1 { "" } else { "s" })
 }
 
 impl Forecast<'_> {
