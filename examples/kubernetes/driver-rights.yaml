@@ -47,6 +47,9 @@ rules:
 - apiGroups: [""]
   resources: [secrets]                    # only for the executors' tokens and Dask's key
   verbs: [create]
+- apiGroups: [""]
+  resources: [resourcequotas]             # only to report by how much a quota is too small for the fleet
+  verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

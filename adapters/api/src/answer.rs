@@ -38,6 +38,16 @@ impl Refused {
         self.code == 404 && self.reason == "NotFound"
     }
 
+    /// Returns `true` if admission control or validation has rejected a create for the object's
+    /// content, unlike RBAC or a full quota.
+    #[must_use]
+    pub fn rejects_content(&self) -> bool {
+        matches!(
+            outcome(Write::Create, self),
+            Outcome::Refused(Refusal::Forbidden(_) | Refusal::Invalid(_))
+        )
+    }
+
     fn has_cause(&self, reason: &str) -> bool {
         self.causes.iter().any(|cause| cause == reason)
     }

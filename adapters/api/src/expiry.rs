@@ -3,6 +3,7 @@
 
 use crate::{
     answer::{self, Refused},
+    companion,
     pod::OwnerReference,
 };
 use evenkeel_core::{
@@ -60,12 +61,13 @@ pub fn anchor_name(fleet: &str) -> String {
     format!("evenkeel-{fleet}.owner")
 }
 
-/// Builds a request. A new object gets `labels`.
+/// Builds a request. A new object gets `labels`, and a new timer's template is derived from `sample`.
 #[must_use]
 pub fn build(
     request: &ExpiryRequest,
     fleet: &str,
     labels: &BTreeMap<String, String>,
+    sample: &Value,
 ) -> HttpRequest {
     const LEASES: (&str, &str) = ("coordination.k8s.io/v1", "leases");
     const JOBS: (&str, &str) = ("batch/v1", "jobs");
@@ -85,7 +87,7 @@ pub fn build(
             ("delete", LEASES, anchor, Some(delete_options(&same)))
         }
         ExpiryRequest::CreateTimer(pod) => {
-            let job = timer_manifest(fleet, labels, pod.as_ref());
+            let job = timer_manifest(fleet, labels, sample, pod.as_ref());
             ("create", JOBS, None, Some(job))
         }
         ExpiryRequest::ReadTimer(timer) => ("get", JOBS, name_of(timer), None),
@@ -143,10 +145,10 @@ fn anchor_manifest(
     let description = format!("Deleting this Lease deletes all executors of the fleet {fleet}.");
     let mut metadata = json!({
         "name": anchor_name(fleet),
-        "labels": labels,
         "annotations": {HAS_TIMER: has_timer.to_string(), DESCRIPTION: description},
         "ownerReferences": Vec::from_iter(owner),
     });
+    companion::set_labels(&mut metadata, labels);
     if let Some(current) = current {
         metadata["uid"] = json!(current.reference.uid);
         metadata["resourceVersion"] = json!(current.revision);
@@ -158,36 +160,26 @@ fn anchor_manifest(
 fn timer_manifest(
     fleet: &str,
     labels: &BTreeMap<String, String>,
+    sample: &Value,
     pod: Option<&OwnerReference>,
 ) -> Value {
-    // Admission policies check the template even though it is never used.
-    let resources = json!({"cpu": "1m", "memory": "16Mi"});
-    let container = json!({
-        "name": "unused", "image": "evenkeel-never-started:0",
-        "resources": {"requests": resources, "limits": resources},
-        "securityContext": {
-            "allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]},
-            "readOnlyRootFilesystem": true, "runAsNonRoot": true,
-            "seccompProfile": {"type": "RuntimeDefault"},
-        },
-    });
     let description = format!(
         "Deleting this Job deletes all executors of the fleet {fleet}, even busy ones. It is not \
          stuck: it starts no pod, and expires 10 minutes after the fleet's driver is gone."
     );
+    let mut metadata = json!({
+        "generateName": format!("evenkeel-{fleet}-owns-executors-"),
+        "annotations": {DESCRIPTION: description},
+        "ownerReferences": Vec::from_iter(pod),
+    });
+    companion::set_labels(&mut metadata, labels);
     json!({
-        "apiVersion": "batch/v1", "kind": "Job",
-        "metadata": {
-            "generateName": format!("evenkeel-{fleet}-owns-executors-"),
-            "labels": labels,
-            "annotations": {DESCRIPTION: description},
-            "ownerReferences": Vec::from_iter(pod),
-        },
+        "apiVersion": "batch/v1", "kind": "Job", "metadata": metadata,
         "spec": {
             "parallelism": 0,
             "activeDeadlineSeconds": seconds(DEADLINE),
             "ttlSecondsAfterFinished": seconds(TIME_TO_LIVE),
-            "template": {"spec": {"restartPolicy": "Never", "containers": [container]}},
+            "template": companion::job_template(sample),
         },
     })
 }
@@ -231,15 +223,24 @@ pub fn on_error(request: &ExpiryRequest, refused: &Refused) -> Response {
     }
 }
 
-/// Explains why executors would outlive a crashed driver, and what to do about it.
+/// The ways to run without a timer.
+pub const ALTERNATIVES: &str = "name an owner with `config.owner` (FleetBuilder::owner), or let the \
+     executors outlive the driver with `owner: none` (FleetBuilder::without_owner)";
+
+/// Explains why executors would outlive a crashed driver.
+#[must_use]
+pub fn explain_cause(reason: &str) -> String {
+    format!("cannot keep the Job that deletes the executors if this driver is killed: {reason}")
+}
+
+/// Like [`explain_cause`], with the remedies.
 #[must_use]
 pub fn explain_refusal(reason: &str) -> String {
     format!(
-        "cannot keep the Job that deletes the executors if this driver is killed: {reason}. Let \
-         the namespace's quotas and policies admit that Job, and allow the driver to get, create, \
-         patch and delete jobs.batch, and to get, create, update and delete leases; or name an owner \
-         with `config.owner` (FleetBuilder::owner); or let the executors outlive the driver with \
-         `owner: none` (FleetBuilder::without_owner)"
+        "{}. Let the namespace's quotas and policies admit that Job, and allow the driver to get, \
+         create, patch and delete jobs.batch, and to get, create, update and delete leases; or \
+         {ALTERNATIVES}",
+        explain_cause(reason)
     )
 }
 

@@ -5,6 +5,7 @@
 
 pub mod answer;
 pub mod claim;
+pub mod companion;
 pub mod decode;
 pub mod expiry;
 pub mod items;

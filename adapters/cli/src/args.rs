@@ -106,9 +106,10 @@ Examples:
   # Check only the file, without contacting the cluster
   evenkeel validate fleet.yaml --offline
 
-With `cluster: kube`, one pod of each group is also submitted as a server-side
-dry run. No pod is created. Rejections are printed as warnings and do not
-affect the exit status.
+With `cluster: kube`, each kind of request that the fleet makes is also tried
+with your credentials, as a dry run or an access review. Nothing is created.
+The command lists all obstacles, and prints the Role that the fleet needs. It
+exits with 1 if the fleet could not reach its targets.
 
 The file may also be a manifest with Fleet resources. For a Fleet with a
 workloadRef, the command warns about what its takeover would break, both in the
@@ -469,6 +470,9 @@ pub struct ValidateArgs {
     /// Do not contact the cluster
     #[arg(long)]
     pub offline: bool,
+    /// Require the Secrets for executors' tokens, which `run --token-file` creates
+    #[arg(long, conflicts_with = "offline")]
+    pub with_tokens: bool,
     /// Kubernetes connection options.
     #[command(flatten)]
     pub kube: KubeArgs,

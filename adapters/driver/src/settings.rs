@@ -1,8 +1,10 @@
 //! Translates a fleet file into the builder of a fleet, and an edit into calls on its handle. The
 //! driver and the operator share this code.
 
+use evenkeel_api::{owner::Owner, pod::OwnerReference};
 use evenkeel_core::Group;
 use evenkeel_file::{FleetFile, FleetKeys};
+use evenkeel_port::admission::Plan;
 use evenkeel_runtime::{AddError, Fleet, FleetBuilder, GroupSpec, Handle, Internals};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -57,6 +59,55 @@ impl Settings {
             builder = builder.main_container(name);
         }
         builder
+    }
+
+    /// Returns the requests that the fleet would make. `has_credentials` is whether its executors get
+    /// tokens or a shared secret.
+    pub fn plan(&self, has_credentials: bool) -> Plan {
+        let secret = has_credentials.then(|| "placeholder".to_owned());
+        let builder = self.builder().executor_secret(secret);
+        // A dry run accepts an owner that does not exist.
+        let reference = |api_version: Option<&str>, kind: &str, name: &str| {
+            Some(OwnerReference {
+                api_version: api_version.unwrap_or("v1").to_owned(),
+                kind: kind.to_owned(),
+                name: name.to_owned(),
+                uid: "placeholder".to_owned(),
+            })
+        };
+        let builder = match &self.file.owner {
+            None => builder,
+            Some(Owner::None) => builder.without_owner(),
+            Some(Owner::Driver) => builder.owner(reference(None, "Pod", "driver")),
+            Some(Owner::Object {
+                api_version,
+                kind,
+                name,
+            }) => builder.owner(reference(api_version.as_deref(), kind, name)),
+        };
+        Plan {
+            owner: self.file.owner.clone(),
+            resolves_owner: true,
+            ..builder.plan()
+        }
+    }
+
+    /// Applies the file's settings to a Kubernetes client.
+    #[cfg(feature = "kube")]
+    pub fn configure(&self, cluster: evenkeel_kube::KubeCluster) -> evenkeel_kube::KubeCluster {
+        let keys = &self.keys.config;
+        let mut cluster = cluster.with_strict_fields(keys.strict_fields);
+        if let Some(path) = &keys.lease_file {
+            cluster = cluster.with_lease_file(path);
+        }
+        if let Some(period) = keys.delete_grace_period {
+            cluster =
+                cluster.with_delete_grace_period(std::time::Duration::from_millis(period.0.0));
+        }
+        match keys.events {
+            true => cluster,
+            false => cluster.without_pod_events(),
+        }
     }
 
     /// Returns whether the file sets a target for the group.

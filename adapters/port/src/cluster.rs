@@ -3,6 +3,7 @@
 use crate::{
     AvoidedNodes, Inspect, Lease, LeaseError, LeaseRequest, ListParams, Ownership, Request,
     Simulated, Unsupported,
+    admission::{Admission, Samples},
 };
 use async_trait::async_trait;
 use evenkeel_core::{
@@ -102,6 +103,16 @@ pub trait Cluster: Send + Sync + 'static {
 
     /// Returns the access to the executors' owner, if the cluster has owners.
     fn ownership(&self) -> Option<&dyn Ownership> {
+        None
+    }
+
+    /// Sets the pods from which the cluster derives the fleet's other objects.
+    #[doc(hidden)]
+    fn set_samples(&self, _samples: Samples) {}
+
+    /// Returns the check of permissions, quotas and policies, if the cluster has any.
+    #[doc(hidden)]
+    fn admission(&self) -> Option<&dyn Admission> {
         None
     }
 

@@ -1,6 +1,7 @@
 //! The port: the [`Cluster`] trait, through which the runtime reaches every cluster adapter, and the
 //! pod templates that both sides use.
 
+pub mod admission;
 mod cluster;
 pub mod environment;
 mod inspect;

@@ -3,6 +3,7 @@
 use crate::{
     AvoidedNodes, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, ListParams,
     Ownership, Request, Simulated, Unsupported,
+    admission::{Admission, Samples},
 };
 use async_trait::async_trait;
 use evenkeel_core::{
@@ -127,6 +128,14 @@ impl<W: Wrapper> Cluster for W {
 
     fn ownership(&self) -> Option<&dyn Ownership> {
         Wrapper::ownership(self)
+    }
+
+    fn set_samples(&self, samples: Samples) {
+        self.inner().set_samples(samples);
+    }
+
+    fn admission(&self) -> Option<&dyn Admission> {
+        self.inner().admission()
     }
 
     fn simulated(&self) -> Option<&dyn Simulated> {

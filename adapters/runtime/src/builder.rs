@@ -6,7 +6,7 @@ use super::{
     drop_guard::{DropGuard, Ownership},
     error::GroupError,
     event::Events,
-    groups::{GroupSpec, desired::DesiredState, request::RequestMaker},
+    groups::{GroupSpec, desired::DesiredState, plan::PlanSource, request::RequestMaker},
     handle::Handle,
     lease::{LeaseKeeper, identity::Identity, numbers::Numbers},
     pod_names::{NumberedPods, executor_pods},
@@ -38,7 +38,9 @@ use evenkeel_core::{
 };
 use evenkeel_port::{
     Cluster, Step, Unsupported,
+    admission::{Plan, Samples},
     template::{Extras, Template, Templates, names::is_dns_label},
+    util::lock,
 };
 use futures_util::FutureExt;
 use std::{
@@ -525,6 +527,11 @@ impl FleetBuilder {
             .instrument(span.clone());
         tasks.spawn_on(monitor, &runtime);
         let desired = Arc::new(Mutex::new(self.desired));
+        let source = Arc::downgrade(&desired);
+        cluster.set_samples(Arc::new(move || {
+            let requests = source.upgrade().map(|it| lock(&it).requests.clone());
+            requests.map(|it| it.samples()).unwrap_or_default()
+        }));
         let (running, ended) = std::sync::mpsc::channel();
         let mut handle = Handle {
             fleet: fleet.clone(),
@@ -568,6 +575,8 @@ impl FleetBuilder {
             verdicts: VerdictState::default(),
             meter: Meter::new(&fleet, self.metrics_namespace),
             pending_reasons,
+            has_lease: self.lease,
+            owner_error: None,
         };
         task.observe(Step::Started(task.controller()));
         span.in_scope(|| task.warn_about_config(config.errors(), &[]));
@@ -594,6 +603,27 @@ impl FleetBuilder {
             _ownership: Ownership { _guard: owner },
         };
         Ok(Running::new(handle, events, task))
+    }
+
+    /// Returns the requests that the fleet would make on a cluster with Secrets. The settings of all
+    /// groups must be in the [config](Self::config).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn plan(&self) -> Plan {
+        self.plan_source().build()
+    }
+
+    /// Returns only the [samples](Plan::samples) of the [plan](Self::plan).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn samples(&self) -> Samples {
+        self.plan_source().samples()
+    }
+
+    fn plan_source(&self) -> PlanSource {
+        let mut credentials = self.credentials.clone();
+        credentials.has_secrets = true;
+        PlanSource::new(&self.desired, credentials, self.lease)
     }
 
     /// Returns the hash of each primary and fallback template, with its group.

@@ -182,6 +182,12 @@ pub enum Diagnostic {
         /// The server's message, or the kind of error.
         reason: String,
     },
+    /// The fleet cannot start, and a check of its permissions, quotas and policies has found why.
+    #[non_exhaustive]
+    StartBlocked {
+        /// A line for each obstacle with its remedy, followed by the Role that the fleet needs.
+        message: String,
+    },
     /// The flight record cannot be written, so recording has stopped.
     #[non_exhaustive]
     RecordingStopped {
@@ -235,6 +241,7 @@ impl Diagnostic {
             Self::LifetimeNotSet { .. } => "lifetime_not_set",
             Self::LifetimeRestored => "lifetime_restored",
             Self::SecretNotCreated { .. } => "secret_not_created",
+            Self::StartBlocked { .. } => "start_blocked",
             Self::RecordingStopped { .. } => "recording_stopped",
             Self::InvalidConfig { .. } => "invalid_config",
             Self::WaitingForTasks { .. } => "waiting_for_tasks",
@@ -431,7 +438,7 @@ impl fmt::Display for Diagnostic {
                 "{} {:?} was recreated; new executors reference the new object as their owner",
                 owner.kind, owner.name
             ),
-            Self::LifetimeNotSet { message } => f.write_str(message),
+            Self::LifetimeNotSet { message } | Self::StartBlocked { message } => f.write_str(message),
             Self::LifetimeRestored => {
                 f.write_str("the executors have their configured lifetime again")
             }

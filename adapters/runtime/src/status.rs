@@ -156,6 +156,10 @@ pub struct Blocked {
     /// During a backoff, the number of probes that have ended without becoming healthy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failed_probes: Option<u32>,
+    /// If the fleet has not created a pod yet, a line for each permission, quota and policy in its
+    /// way, followed by the Role that it needs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub obstacles: Option<String>,
 }
 
 /// The reason of a [`Blocked`] group.
@@ -169,7 +173,7 @@ pub enum BlockedReason {
     ProbeFailed,
     /// The failure budget is exhausted (FAIL-1). Permanent.
     Halted,
-    /// The driver lacks the permission to create pods or claims (FAIL-3). Permanent.
+    /// The driver may not create pods or claims (FAIL-3), or acquire its first Lease. Permanent.
     PermissionDenied,
     /// The driver lacks the permission to list or watch pods (LIVE-1). Permanent.
     ListDenied,
@@ -371,6 +375,7 @@ impl Blocked {
             since: None,
             until: None,
             failed_probes: None,
+            obstacles: None,
         }
     }
 }

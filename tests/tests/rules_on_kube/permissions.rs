@@ -136,7 +136,7 @@ const PERMISSIONS: &[(&str, &str, Trigger, Report)] = &[
 /// Permissions with their own test cases: [`log_forbidden`], [`owner_forbidden`],
 /// `events_forbidden` in `events`, `owners_dropped` in `metadata`, and `lifetime` in the suite
 /// `end_to_end`.
-const TESTED_ELSEWHERE: [(&str, &str); 11] = [
+const TESTED_ELSEWHERE: [(&str, &str); 12] = [
     ("pods/log", "get"),
     ("jobs", "get"),
     ("jobs", "create"),
@@ -149,6 +149,8 @@ const TESTED_ELSEWHERE: [(&str, &str); 11] = [
     ("persistentvolumeclaims", "patch"),
     // `tokens` in the suite `end_to_end`
     ("secrets", "create"),
+    // the suite `obstacles`
+    ("resourcequotas", "list"),
 ];
 
 /// Revokes each permission in turn, and checks that the fleet needs it.

@@ -90,8 +90,9 @@ impl Live {
     }
 
     fn push(&mut self, text: String, style: TextStyle) {
-        self.events.push_back((self.now, text, style));
-        if self.events.len() > MAX_EVENT_LINES {
+        let lines = text.lines().map(|line| (self.now, line.to_owned(), style));
+        self.events.extend(lines);
+        while self.events.len() > MAX_EVENT_LINES {
             self.events.pop_front();
         }
     }

@@ -15,13 +15,14 @@ use evenkeel::{
     process::ProcessCluster,
 };
 use evenkeel_api::waits::one_line;
+use evenkeel_driver::settings::Settings;
 use evenkeel_operator as operator;
 use serde_json::Value;
 
 /// The only version of the Fleet resource that the API server accepts.
 const FLEET_API_VERSION: &str = "evenkeel.dev/v1alpha1";
 
-/// Validates the file and prints a one-line summary.
+/// Validates the file and prints a one-line summary. On Kubernetes, the fleet's Role follows.
 pub fn validate(args: &ValidateArgs) -> Result<Exit, CliError> {
     let (name, text) = (stdio::input_name(&args.file), stdio::read_text(&args.file)?);
     let documents = evenkeel_import::documents(&text, &name).unwrap_or_default();
@@ -32,10 +33,24 @@ pub fn validate(args: &ValidateArgs) -> Result<Exit, CliError> {
     print_warnings(&file);
     warn_unused_flags(&args.kube, false, file.cluster);
     let summary = format!("{name}: {}", summarize(&file));
-    if file.cluster == ClusterKind::Kube && !args.offline {
-        cluster_check::check_pods(args, file, keys.config.strict_fields);
+    let has_cluster = file.cluster == ClusterKind::Kube && !args.offline;
+    let settings = has_cluster.then(|| Settings::new(file, keys, |_| true));
+    let report = settings.and_then(|settings| cluster_check::check(args, settings));
+    let report = report.unwrap_or_default();
+    for obstacle in &report.obstacles {
+        match obstacle.is_blocking {
+            true => print::error(&obstacle.message),
+            false => print::warning(&obstacle.message),
+        }
     }
-    Ok(print::line(&summary))
+    if !report.is_blocked() {
+        return Ok(print::text(&format!("{summary}\n{}", report.role)));
+    }
+    print::info(&format!("{name}: the fleet cannot start on this cluster"));
+    Ok(match print::text(&report.role) {
+        Exit::Success => Exit::Failed,
+        failure => failure,
+    })
 }
 
 /// Returns whether the `apiVersion` of a document names Evenkeel's API group.

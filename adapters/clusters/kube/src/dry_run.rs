@@ -70,7 +70,7 @@ impl KubeCluster {
 }
 
 /// Returns a warning if admission control changed labels that the fleet depends on (SEE-4).
-fn label_warning(manifest: &str, body: &[u8]) -> Option<String> {
+pub(super) fn label_warning(manifest: &str, body: &[u8]) -> Option<String> {
     let (_, changed) = super::create::with_changed_labels(manifest, body)?;
     Some(format!(
         "admission control removes or changes the labels {}, so every new one would be deleted",

@@ -4,14 +4,17 @@ use super::{
     JSON, cascading_delete_options,
     transport::{RequestError, Transport, encode},
 };
-use evenkeel_api::{expiry::owner_of, labels, pod::OwnerReference};
+use evenkeel_api::{companion, expiry::owner_of, labels, pod::OwnerReference};
 use evenkeel_core::{Revision, Uid, input::Failure};
-use evenkeel_port::{Lease, LeaseError, LeaseRequest, LeaseSpec, util::lock};
+use evenkeel_port::{Lease, LeaseError, LeaseRequest, LeaseSpec, admission::Samples, util::lock};
 use http::Method;
 use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
-use std::{collections::BTreeMap, sync::Mutex};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex},
+};
 
 /// Prefix of Evenkeel's annotations. Other annotations are preserved.
 const ANNOTATION_PREFIX: &str = "evenkeel.dev/";
@@ -26,6 +29,8 @@ pub(super) struct LeaseObject {
     last: Mutex<Option<(Lease, Value)>>,
     /// The labels of a new Lease, apart from Evenkeel's own.
     pub(super) labels: Mutex<BTreeMap<String, String>>,
+    /// The source of the pods whose labels it also gets.
+    pub(super) samples: Mutex<Samples>,
     /// The server's message, if it has refused the latest write.
     pub(super) refusal: Mutex<Option<String>>,
 }
@@ -42,6 +47,7 @@ impl LeaseObject {
             collection,
             last: Mutex::default(),
             labels: Mutex::default(),
+            samples: Mutex::new(Arc::new(Vec::new)),
             refusal: Mutex::default(),
         }
     }
@@ -169,9 +175,16 @@ impl LeaseObject {
             .filter(|(lease, _)| lease.uid == *uid && lease.revision == revision)
     }
 
+    /// Returns the pods from which the fleet's other objects are derived.
+    pub(super) fn samples(&self) -> Vec<Value> {
+        let samples = lock(&self.samples).clone();
+        samples()
+    }
+
     /// Returns the labels of the Lease, and of the fleet's other objects but its pods.
     pub(super) fn all_labels(&self) -> BTreeMap<String, String> {
-        let mut all = lock(&self.labels).clone();
+        let mut all = companion::labels(&self.samples());
+        all.extend(lock(&self.labels).clone());
         all.insert(labels::FLEET.to_owned(), self.fleet.clone());
         let (key, value) = labels::MANAGED_BY;
         all.insert(key.to_owned(), value.to_owned());
@@ -181,8 +194,9 @@ impl LeaseObject {
     fn new_object(&self, spec: &LeaseSpec) -> Value {
         let mut object = json!({
             "apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
-            "metadata": {"name": lease_name(&self.fleet), "labels": self.all_labels()},
+            "metadata": {"name": lease_name(&self.fleet)},
         });
+        companion::set_labels(&mut object["metadata"], &self.all_labels());
         write_into(&mut object, spec);
         object
     }

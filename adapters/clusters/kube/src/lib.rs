@@ -1,6 +1,7 @@
 //! The Kubernetes adapter. It uses kube-rs only as an HTTP client; the core decides when to watch,
 //! retry and wait. `evenkeel::kube` has an example.
 
+mod check;
 mod client_manager;
 mod config;
 mod create;
@@ -61,7 +62,10 @@ use evenkeel_core::{
 };
 use evenkeel_port::{
     AvoidedNodes, Cluster, ClusterInfo, Inspect, Lease, LeaseError, LeaseRequest, ListParams,
-    LogError, LogParams, LogText, Ownership, PodFilter, Request, lease_file::LeaseFile, util::lock,
+    LogError, LogParams, LogText, Ownership, PodFilter, Request,
+    admission::{Admission, Samples},
+    lease_file::LeaseFile,
+    util::lock,
 };
 use futures::stream::BoxStream;
 use http::Method;
@@ -102,6 +106,8 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 /// - `get` on `pods/log`, to read executors' logs.
 /// - `list` on `events.events.k8s.io`, to explain stuck pods whose status gives no reason,
 ///   unless that is [turned off](Self::without_pod_events).
+/// - `list` on `resourcequotas`, to report by how much a quota is too small for a fleet that cannot
+///   start.
 ///
 /// To write Events about the fleet, use a `Reporter`.
 pub struct KubeCluster {
@@ -565,6 +571,14 @@ impl Cluster for KubeCluster {
     }
 
     fn ownership(&self) -> Option<&dyn Ownership> {
+        Some(self)
+    }
+
+    fn set_samples(&self, samples: Samples) {
+        *lock(&self.lease.samples) = samples;
+    }
+
+    fn admission(&self) -> Option<&dyn Admission> {
         Some(self)
     }
 }

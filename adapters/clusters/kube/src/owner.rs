@@ -155,6 +155,21 @@ pub(super) async fn resolve(
     Ok(Some(reference))
 }
 
+/// Returns the path from which `owner` is read, or `None` if that is unknown.
+pub(super) async fn path(transport: &Transport, namespace: &str, owner: &Owner) -> Option<String> {
+    let (api_version, kind, name) = match owner {
+        Owner::None => return None,
+        Owner::Driver => (None, "Pod", driver_pod().unwrap_or("driver".to_owned())),
+        Owner::Object {
+            api_version,
+            kind,
+            name,
+        } => (api_version.as_deref(), &**kind, name.clone()),
+    };
+    let (api_version, plural) = discover_resource(transport, api_version, kind).await.ok()?;
+    Some(object_path(&api_version, namespace, &plural, &name))
+}
+
 /// Returns a reference to the pod that this process runs in, and that pod.
 pub(super) async fn read_own_pod(
     transport: &Transport,

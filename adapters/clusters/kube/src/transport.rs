@@ -3,7 +3,9 @@
 //! Nothing is retried here. When a request gets no response, the important distinction is whether
 //! it may have reached the server.
 
-use super::{client_manager::ClientManager, dry_run::warnings, gzip::Inflater};
+use super::{
+    check::rehearsal::Rehearsal, client_manager::ClientManager, dry_run::warnings, gzip::Inflater,
+};
 use bytes::{Bytes, BytesMut};
 use evenkeel_api::{answer, answer::Refused, status::Status};
 use evenkeel_core::input::Failure;
@@ -87,6 +89,18 @@ pub(super) struct Response {
 }
 
 impl Response {
+    /// Returns a response that has not come from the server.
+    pub(super) fn from_bytes(code: u16, body: Bytes) -> Self {
+        Self {
+            code,
+            clock: ServerClock::from_headers(&HeaderMap::new()),
+            warnings: Vec::new(),
+            retry_after_ms: None,
+            body: Body::from(body),
+            inflater: None,
+        }
+    }
+
     pub(super) fn is_success(&self) -> bool {
         (200..300).contains(&self.code)
     }
@@ -211,6 +225,8 @@ pub(super) struct Transport {
     calls: Mutex<BTreeMap<&'static str, u64>>,
     /// The message of the most recent transport error.
     last_error: Mutex<String>,
+    /// Receives all requests instead of the server.
+    rehearsal: Option<Arc<Rehearsal>>,
 }
 
 impl Transport {
@@ -219,6 +235,15 @@ impl Transport {
             clients,
             calls: Mutex::default(),
             last_error: Mutex::default(),
+            rehearsal: None,
+        }
+    }
+
+    /// Returns a transport whose requests go to `rehearsal`.
+    pub(super) fn rehearsing(&self, rehearsal: Arc<Rehearsal>) -> Self {
+        Self {
+            rehearsal: Some(rehearsal),
+            ..self.shared()
         }
     }
 
@@ -268,6 +293,9 @@ impl Transport {
         content: Option<(&'static str, Vec<u8>)>,
         expect: Expect,
     ) -> Result<Response, TransportError> {
+        if let Some(rehearsal) = &self.rehearsal {
+            return rehearsal.respond(verb, path, content).await;
+        }
         let mut request = Request::builder().method(method).uri(path);
         let mut body = Body::empty();
         if let Some((content_type, bytes)) = content {
@@ -475,7 +503,7 @@ fn chain<'a>(
 
 /// Parses an error response. A body that is not a `Status`, such as the plain text of a 429,
 /// becomes the message.
-fn refusal(code: u16, retry_after_ms: Option<u64>, body: &[u8]) -> Refused {
+pub(super) fn refusal(code: u16, retry_after_ms: Option<u64>, body: &[u8]) -> Refused {
     match serde_json::from_slice::<Status>(body) {
         Ok(status) => status.refused(code, retry_after_ms),
         Err(_) => Refused {

@@ -2,10 +2,17 @@
 
 use super::{Backend, CurrentState, list_error, probe};
 use crate::{Definition, Error, Options};
-use evenkeel_api::owner::Owner;
+use evenkeel_api::{
+    expiry::{explain_cause, explain_refusal},
+    owner::Owner,
+};
 use evenkeel_core::input::{Failure, Shutdown};
 use evenkeel_kube::{self as kube, ConnectError, KubeCluster};
-use evenkeel_port::{Cluster, LeaseError, LeaseRequest, ListParams, util::lock};
+use evenkeel_port::{
+    Cluster, LeaseError, LeaseRequest, ListParams,
+    admission::{Admission as _, Report},
+    util::lock,
+};
 use std::{
     pin::pin,
     sync::{Arc, Mutex},
@@ -15,6 +22,8 @@ use tokio::time::timeout;
 
 /// How long to wait for the cluster at startup before logging a waiting message.
 const WAIT_MESSAGE_DELAY: Duration = Duration::from_secs(2);
+/// The time limit for listing the obstacles, once the start has failed.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 /// Default subject of the waiting message.
 const DEFAULT_WAIT_SUBJECT: &str = "the cluster";
 
@@ -83,8 +92,27 @@ impl<'a> Startup<'a> {
         if file.owner.is_some() || file.shutdown == Some(Shutdown::Leave) {
             return Ok(());
         }
-        let result = timeout(self.request_timeout(), cluster.check_default_owner()).await;
-        result.unwrap_or(Ok(())).map_err(Error::Invalid)
+        cluster.set_samples(self.definition.settings.builder().samples());
+        match timeout(self.request_timeout(), cluster.check_default_owner()).await {
+            Ok(Err(reason)) => Err(Error::Invalid(match self.obstacles(cluster).await {
+                Some(report) => format!("{}\n{report}", explain_cause(&reason)),
+                None => explain_refusal(&reason),
+            })),
+            _ => Ok(()),
+        }
+    }
+
+    /// Lists all that keeps the fleet from starting, so that one attempt reveals it.
+    async fn obstacles(&self, cluster: &KubeCluster) -> Option<Report> {
+        let options = self.options;
+        let is_reachable = options.advertise.is_some()
+            || options
+                .listen
+                .is_some_and(|it| !it.ip().is_loopback() && !it.ip().is_unspecified());
+        let has_credentials = options.token_file.is_some() && is_reachable
+            || std::env::var_os(evenkeel_runtime::SECRET_ENV_VAR).is_some();
+        let plan = self.definition.settings.plan(has_credentials);
+        Some(cluster.check(&plan, CHECK_TIMEOUT).await).filter(Report::is_blocked)
     }
 
     /// Awaits `request` for at most the run's time limit. Logs a waiting message if it is slow.
@@ -126,22 +154,13 @@ impl<'a> Startup<'a> {
         *lock(&self.waiting_for) = Some(DEFAULT_WAIT_SUBJECT);
         // No request has been sent yet, so errors are about local files. The exceptions are a failed
         // credential plugin and a missing cluster.
-        let mut cluster = connected.map_err(|error| match error {
+        let cluster = connected.map_err(|error| match error {
             ConnectError::Credentials
             | ConnectError::CredentialPlugin { .. }
             | ConnectError::NotConfigured { .. } => Error::Unreachable(error.to_string()),
             error => Error::Invalid(error.to_string()),
         })?;
-        if let Some(path) = &keys.lease_file {
-            cluster = cluster.with_lease_file(path);
-        }
-        cluster = cluster.with_strict_fields(keys.strict_fields);
-        if let Some(period) = keys.delete_grace_period {
-            cluster = cluster.with_delete_grace_period(Duration::from_millis(period.0.0));
-        }
-        if !keys.events {
-            cluster = cluster.without_pod_events();
-        }
+        let cluster = self.definition.settings.configure(cluster);
         let report = |message: String| {
             *lock(&self.waiting_for) = None;
             self.options.info(&message);
@@ -186,9 +205,18 @@ impl<'a> Startup<'a> {
             .as_ref()
             .unwrap_or(&Owner::None);
         let owner = timeout(self.request_timeout(), cluster.resolve_owner(owner)).await;
-        let owner = owner
-            .map_err(|_| Error::Unreachable("timed out reading the executors' owner".to_owned()))?
-            .map_err(|error| Error::Invalid(error.to_string()))?;
+        let timed_out = |_| Error::Unreachable("timed out reading the executors' owner".to_owned());
+        let owner = match owner.map_err(timed_out)? {
+            Ok(owner) => owner,
+            Err(error) => {
+                let report = self.obstacles(&cluster).await;
+                let report = report.map(|report| format!("\n{report}"));
+                return Err(Error::Invalid(format!(
+                    "{error}{}",
+                    report.unwrap_or_default()
+                )));
+            }
+        };
         let cluster = Arc::new(cluster);
         let backend = Backend {
             cluster: cluster.clone(),

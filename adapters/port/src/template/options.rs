@@ -35,7 +35,10 @@ impl PodTemplate {
         self.annotated(INJECT_ENV, "false")
     }
 
-    pub(super) fn injects_env(&self) -> bool {
+    /// Returns whether pods get Evenkeel's environment variables.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn injects_env(&self) -> bool {
         self.annotation(INJECT_ENV) != Some("false")
     }
 

@@ -37,7 +37,12 @@ End = Literal["delete", "drain", "leave"]
 Reason = Literal["preempted", "evicted", "node_lost"]
 
 
-class Blocked(TypedDict):
+class _OptionalBlocked(TypedDict, total=False):
+    #: Each permission, quota and policy in the way of a fleet that has not created a pod yet.
+    obstacles: str
+
+
+class Blocked(_OptionalBlocked):
     """Why no executor of a group can start."""
 
     reason: str

@@ -74,7 +74,7 @@ class PendingWorkers(WorkerLifecycle):
         if not any(self._targets.values()) or not (status := await self._fleet_status()):
             return None
         failures = [self._failure_of(group, status) for group, target in sorted(self._targets.items()) if target]
-        return WorkersFailed("\n".join(failures)) if failures and all(failures) else None
+        return WorkersFailed("\n".join(failures + _obstacles(status))) if failures and all(failures) else None
 
     def _failure_of(self, name: str, status: FleetStatus) -> str:
         """Describes why a group should be given up. The text is empty if its workers may still start."""
@@ -174,11 +174,17 @@ class PendingWorkers(WorkerLifecycle):
             await done
         except WorkerStartTimeoutError as error:
             if hasattr(error, "add_note") and (status := await self._fleet_status()):
-                error.add_note(f"The fleet is {self._describe(status['verdict'], status['now'])}")
+                error.add_note("\n".join([f"The fleet is {self._describe(status['verdict'], status['now'])}", *_obstacles(status)]))
             raise
         finally:
             done.cancel()
             failure_check.cancel()
+
+
+def _obstacles(status: FleetStatus) -> list[str]:
+    """Returns the result of the fleet's check of its cluster, if that has found why it cannot start."""
+    blocks = [group["blocked"] for group in status["groups"].values() if "blocked" in group]
+    return sorted({blocked["obstacles"] for blocked in blocks if "obstacles" in blocked})
 
 
 def _warnings(status: FleetStatus, are_workers_missing: bool) -> dict[str, str]:
@@ -186,7 +192,7 @@ def _warnings(status: FleetStatus, are_workers_missing: bool) -> dict[str, str]:
 
     The keys ignore numbers, so that a changed count or time does not repeat a warning.
     """
-    verdict, messages = status["verdict"], {}
+    verdict, messages = status["verdict"], {text: text for text in _obstacles(status)}
     for condition in verdict["conditions"]:
         is_pause = condition["group"] is None and (verdict["suspended"] or verdict["shutdown"] is not None)
         is_notable = is_pause or condition["action"] == "advised" or bool(condition["details"])

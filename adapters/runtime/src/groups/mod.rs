@@ -2,6 +2,7 @@
 
 pub(crate) mod amend;
 pub(crate) mod desired;
+pub(crate) mod plan;
 pub(crate) mod request;
 pub(crate) mod rolls;
 pub(crate) mod saved_targets;

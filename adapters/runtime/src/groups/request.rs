@@ -211,15 +211,47 @@ impl RequestMaker {
         else {
             return None;
         };
-        let can_restrict = catch_template_panic(group, *executor, || {
-            self.templates.can_restrict(group, *template, *executor)
-        });
-        if !can_restrict.unwrap_or(false) {
-            return None;
-        }
-        let mut restricted = self.clone();
-        restricted.templates.set_restricted(true);
-        Some(restricted)
+        self.restricted_template(group, *template, *executor)
+    }
+
+    /// Returns a maker with only this template, in its restricted variant, if it has one.
+    pub(super) fn restricted_template(
+        &self,
+        group: &Group,
+        hash: u64,
+        executor: ExecutorId,
+    ) -> Option<Self> {
+        let can_restrict = || self.templates.can_restrict(group, hash, executor);
+        catch_template_panic(group, executor, can_restrict)
+            .ok()?
+            .then_some(())?;
+        let mut templates = Templates::new();
+        let template = self.templates.get_for_group(group, hash)?;
+        templates.insert(group.clone(), template.clone());
+        templates.set_restricted(true);
+        let claim_path = self.claim_paths.get_key_value(group);
+        Some(Self {
+            fleet: self.fleet.clone(),
+            config: Config::default(),
+            templates,
+            claim_paths: claim_path
+                .map(|(k, v)| (k.clone(), v.clone()))
+                .into_iter()
+                .collect(),
+            owner: self.owner.clone(),
+            url: self.url.clone(),
+        })
+    }
+
+    /// Returns the template with this hash, instantiated for `executor`, unless its function panics.
+    pub(super) fn template(
+        &self,
+        group: &Group,
+        hash: u64,
+        executor: ExecutorId,
+    ) -> Option<PodTemplate> {
+        let template = self.templates.get_for_group(group, hash)?;
+        catch_template_panic(group, executor, || template.of(executor)).ok()
     }
 
     pub(crate) fn pod(

@@ -25,7 +25,8 @@ pub enum WaitError {
         group: Group,
         /// The kind of the problem.
         reason: BlockedReason,
-        /// The explanation, with the cluster's message if there is one.
+        /// The explanation, with the cluster's message if there is one. If the fleet has not created a pod
+        /// yet, further lines list each permission, quota and policy in its way.
         message: String,
     },
     /// The fleet is [suspended](Handle::suspend), so it starts no executors.
@@ -120,7 +121,10 @@ impl Handle {
             Some(WaitError::Blocked {
                 group: group.clone(),
                 reason: blocked.reason,
-                message: blocked.message,
+                message: match blocked.obstacles {
+                    Some(obstacles) => format!("{}\n{obstacles}", blocked.message),
+                    None => blocked.message,
+                },
             })
         })
     }

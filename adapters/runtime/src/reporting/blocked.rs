@@ -1,6 +1,6 @@
 //! Decides whether a group is blocked: it wants executors, has none, and none can start now.
 
-use super::pool_waits::Waiting;
+use super::{pool_waits::Waiting, start_check::StartCheck};
 use crate::{
     diagnostic::{Diagnostic, Operation},
     status::{Blocked, BlockedReason, FailingOperation, GroupView, ReasonView},
@@ -42,6 +42,7 @@ pub(crate) struct BlockTracker {
     pub lease_holder: Option<String>,
     /// The error and the message of each failing operation.
     failing: BTreeMap<Operation, (Failure, String)>,
+    pub start_check: StartCheck,
 }
 
 impl BlockTracker {
@@ -83,6 +84,7 @@ impl BlockTracker {
 
     /// Records that an operation has started to fail, or has recovered.
     pub fn on_diagnostic(&mut self, diagnostic: &Diagnostic) {
+        self.start_check.on_diagnostic(diagnostic);
         match diagnostic {
             Diagnostic::OperationFailed {
                 operation, failure, ..
@@ -148,12 +150,26 @@ impl BlockTracker {
         let backoff = self.by_backoff(group, view).filter(|_| view.current == 0);
         let candidates = candidates.chain(backoff).chain(holds);
         // A permanent reason takes precedence. Otherwise the first one applies.
-        candidates.min_by_key(|blocked| !blocked.permanent)
+        self.with_obstacles(candidates.min_by_key(|blocked| !blocked.permanent)?)
+    }
+
+    /// Adds the result of the start check. A block is withheld while that is pending, because an
+    /// engine may give up as soon as it sees one.
+    fn with_obstacles(&self, blocked: Blocked) -> Option<Blocked> {
+        let obstacles = self.start_check.obstacles().cloned();
+        (!self.start_check.is_pending()).then_some(Blocked {
+            obstacles,
+            ..blocked
+        })
     }
 
     /// Returns why a wait for the group's executors that began at `since` should be given up. Unlike
     /// a block, this also applies to a group that has some of its executors.
     pub fn obstacle(&self, group: &Group, view: &GroupView, since: Time) -> Option<Blocked> {
+        self.with_obstacles(self.find_obstacle(group, view, since)?)
+    }
+
+    fn find_obstacle(&self, group: &Group, view: &GroupView, since: Time) -> Option<Blocked> {
         if let Some((Failure::Forbidden, message)) = self.failing.get(&Operation::Lease)
             && view.unmet.contains_key(&Unmet::NoLease)
         {
@@ -189,6 +205,9 @@ impl BlockTracker {
             (Operation::List | Operation::Watch, Failure::Forbidden) => {
                 let remedy = "The driver's Role must allow list and watch on pods";
                 Blocked::new(BlockedReason::ListDenied, format!("{message}. {remedy}"))
+            }
+            (_, Failure::Forbidden) if self.start_check.obstacles().is_some() => {
+                Blocked::new(BlockedReason::PermissionDenied, message)
             }
             _ => Blocked::new(BlockedReason::ClusterUnavailable, message),
         })

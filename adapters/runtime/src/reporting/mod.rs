@@ -10,4 +10,5 @@ pub(crate) mod meter;
 pub(crate) mod pending_reasons;
 pub(crate) mod pool_waits;
 mod stalls;
+pub(crate) mod start_check;
 pub(crate) mod tracker;

@@ -5,7 +5,9 @@
 //! messages of rejected creates, the reasons of executors that failed before starting, and reasons
 //! from the Events of stuck pods whose status explains nothing.
 
-use super::{blocked::BlockTracker, pool_waits::PoolWaits, stalls::Stalls};
+use super::{
+    blocked::BlockTracker, pool_waits::PoolWaits, stalls::Stalls, start_check::StartCheck,
+};
 use crate::{
     diagnostic::{Diagnostic, GANG_RELEASED},
     event::Event,
@@ -103,10 +105,11 @@ pub(crate) struct PendingReasons {
 
 impl PendingReasons {
     pub fn new(fleet: Name, cluster: Arc<dyn Cluster>, short_life: Option<Span>) -> Self {
-        let state = State {
+        let mut state = State {
             short_life,
             ..State::default()
         };
+        state.blocks.start_check = StartCheck::new(cluster.admission().is_some());
         Self {
             fleet,
             cluster,
@@ -132,6 +135,11 @@ impl PendingReasons {
     /// Records the failure or the recovery of a cluster operation.
     pub fn on_diagnostic(&self, diagnostic: &Diagnostic) {
         lock(&self.state).blocks.on_diagnostic(diagnostic);
+    }
+
+    /// Calls `access` with the state of the start check.
+    pub fn with_start_check<T>(&self, access: impl FnOnce(&mut StartCheck) -> T) -> T {
+        access(&mut lock(&self.state).blocks.start_check)
     }
 
     /// Calls `access` with the executors' waits for their pools.
@@ -199,6 +207,7 @@ impl PendingReasons {
         let Some((group, is_claim)) = state.creates.remove(&id) else {
             return;
         };
+        (state.blocks.start_check).on_create_completed(is_claim, outcome);
         let Outcome::Refused(refusal) = outcome else {
             return;
         };

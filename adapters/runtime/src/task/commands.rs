@@ -73,10 +73,8 @@ impl Task {
                     Some(OwnerSupport::Timers { .. }) => warnings::explain_detachment(&reason),
                     _ => reason.to_string(),
                 };
-                let error = RunError::NoOwner(message.clone());
-                lock(&self.handle.desired).failure = Some(error.clone());
-                self.emit_diagnostics([Diagnostic::LifetimeNotSet { message }]);
-                return Some(Err(error));
+                self.owner_error = Some(reason);
+                return Some(Err(RunError::NoOwner(message)));
             }
         }
         None

@@ -1,6 +1,7 @@
 //! The task that runs a fleet's [`FleetController`](evenkeel_core::fleet::FleetController). It builds
 //! the requests for its commands, sends them, and feeds the results back, but makes no decisions.
 
+mod check;
 mod commands;
 mod disk;
 mod lease_requests;

@@ -38,13 +38,17 @@ impl Task {
                 false => self.next_wakeup(&mut turn).await,
             };
             slice.begin_step();
-            if let ControlFlow::Break(result) = self.on_wakeup(wakeup) {
+            if let ControlFlow::Break(mut result) = self.on_wakeup(wakeup) {
+                if let Err(RunError::NoOwner(message)) = result {
+                    result = Err(Box::pin(self.fail_without_owner(message)).await);
+                }
                 self.flush_record();
                 self.save_last_verdict();
                 self.meter.record_requests(inspect(&*self.cluster).calls());
                 self.meter.reset_gauges();
                 return result;
             }
+            self.begin_due_check();
         }
     }
 
@@ -57,6 +61,7 @@ impl Task {
                     self.handle_event(event)?;
                 }
             }
+            Wakeup::TaskFinished(Ok(TaskResult::Checked(report))) => self.on_checked(&report),
             // A list that is repeated keeps its request id.
             Wakeup::TaskFinished(Ok(TaskResult::Stream(request, task))) => {
                 self.streams

@@ -16,12 +16,12 @@ use crate::{
 };
 use evenkeel_core::{
     Controller, Group, Name, RequestId, Status,
-    fleet::FleetController,
+    fleet::{FleetController, LifetimeError},
     input::{Failure, LeaseResult},
     plan::Assessment,
     verdict::{Fact, Tracker},
 };
-use evenkeel_port::{Cluster, Observer, Step, util::lock};
+use evenkeel_port::{Cluster, Observer, Step, admission::Report, util::lock};
 use std::{
     collections::{BTreeMap, BTreeSet},
     io,
@@ -80,6 +80,10 @@ pub(crate) struct Task {
     pub verdicts: VerdictState,
     pub meter: Meter,
     pub pending_reasons: PendingReasons,
+    /// Whether `lease` is on, which it cannot tell while an operation is in flight.
+    pub has_lease: bool,
+    /// Why the cluster allows no owner, once that has ended the fleet.
+    pub owner_error: Option<LifetimeError>,
 }
 
 /// The result of a background task.
@@ -91,6 +95,7 @@ pub(crate) enum TaskResult {
     Nothing,
     Stream(RequestId, task::Id),
     Lease(Lease, LeaseResult),
+    Checked(Report),
 }
 
 impl Task {

@@ -46,7 +46,12 @@ impl World {
     /// Executes a request for the fleet's anchor or timer, as the Kubernetes adapter would send it.
     pub fn send_for_expiry(&mut self, fleet: &str, request: &ExpiryRequest) -> Response {
         let labels = [(labels::FLEET.to_owned(), fleet.to_owned())].into();
-        let http = expiry::build(request, fleet, &labels);
+        let http = expiry::build(
+            request,
+            fleet,
+            &labels,
+            &evenkeel_api::companion::placeholder_pod(),
+        );
         let path = http.path(&self.config.namespace, str::to_owned);
         match self.exchange(fleet, (http.method, &path), http.content) {
             Ok(body) => expiry::on_success(request, &body, self.wall_second()),

@@ -171,6 +171,10 @@ impl Cluster for SharedCluster {
         self.direct.prepare_with(request, avoid, karpenter).await
     }
 
+    fn set_samples(&self, samples: evenkeel_port::admission::Samples) {
+        self.direct.set_samples(samples);
+    }
+
     fn inspect(&self) -> Option<&dyn Inspect> {
         Some(self)
     }
