@@ -11,6 +11,7 @@ mod files;
 mod guard;
 mod kubelet;
 mod kueue;
+mod locked_down;
 mod timers;
 mod webhook;
 
@@ -21,6 +22,7 @@ pub use assets::{assets, missing_message, should_skip, should_skip_without_kubec
 pub use audit::AuditEvent;
 pub use etcd::Etcd;
 pub use evenkeel_conformance::workspace;
+pub(crate) use files::USERS;
 pub use webhook::Webhook;
 
 use self::guard::Guarded;
@@ -148,6 +150,8 @@ pub struct ControlPlane {
     clients: Vec<Client>,
     api_server: Option<Guarded>,
     etcd: Option<Guarded>,
+    /// The webhook of the locked-down profile.
+    profile: Option<Guarded>,
     nodes: usize,
     dir: tempfile::TempDir,
 }
@@ -174,6 +178,7 @@ impl ControlPlane {
             clients: Vec::new(),
             api_server: None,
             etcd: None,
+            profile: None,
             nodes: 0,
             dir,
         }
@@ -568,6 +573,7 @@ impl ControlPlane {
             "kube-scheduler",
             "kwok",
             "kueue",
+            "locked-down",
         ]
         .iter()
         .filter_map(log)

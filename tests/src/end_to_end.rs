@@ -10,7 +10,7 @@ mod managed;
 mod observer;
 mod proxy;
 
-pub use cases::{Case, run};
+pub use cases::{Case, run, run_locked_down};
 pub use command::{Child, Command, Line, Output, binary, cargo_build};
 pub use counts::{
     CreateRequest, created, creates, duplicates, elapsed_seconds, names, per_second,

@@ -3,6 +3,7 @@
 //!
 //! These are test utilities, so they panic on failure, with enough context to diagnose it.
 
+pub mod compliant;
 pub mod control_plane;
 pub mod end_to_end;
 pub mod engine;

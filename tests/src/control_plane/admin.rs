@@ -82,6 +82,18 @@ impl Admin {
             .unwrap_or_else(|error| panic!("namespace {name}: {error:?}"));
     }
 
+    /// Returns whether `user` may apply `verb` to a resource of the core API group. An empty
+    /// `namespace` means all namespaces.
+    ///
+    /// # Panics
+    /// Panics if the request fails.
+    pub async fn may(&self, user: &str, namespace: &str, verb: &str, resource: &str) -> bool {
+        const REVIEWS: &str = "/apis/authorization.k8s.io/v1/subjectaccessreviews";
+        let request = json!({"namespace": namespace, "verb": verb, "resource": resource});
+        let review = json!({"spec": {"user": user, "resourceAttributes": request}});
+        self.post(REVIEWS, &review).await.expect("a review")["status"]["allowed"] == true
+    }
+
     /// Creates a node with 64 CPUs, 256 GiB, capacity for 1,000 pods and the given annotations.
     pub async fn create_node(&self, name: &str, annotations: Value) {
         let capacity = json!({"cpu": "64", "memory": "256Gi", "pods": "1000"});

@@ -24,7 +24,7 @@ rules:
 ";
 
 /// Users that tests may grant permissions to.
-const USERS: [&str; 4] = ["fleet-controller", "nobody-much", "no-create", "no-delete"];
+pub(crate) const USERS: [&str; 4] = ["fleet-controller", "nobody-much", "no-create", "no-delete"];
 
 /// File stem of the certificate that the API server gets on rotation.
 const NEXT_CERT: &str = "server-next";

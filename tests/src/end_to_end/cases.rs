@@ -28,6 +28,29 @@ macro_rules! cases {
 /// # Panics
 /// Panics in CI if there is no control plane.
 pub fn run(test: &str, rounds: usize, cases: &[(&'static str, Case)], prepare: fn()) -> ! {
+    run_in(TestEnv::start(), test, rounds, cases, prepare)
+}
+
+/// Like [`run`], on a [locked-down](TestEnv::start_locked_down) cluster.
+///
+/// # Panics
+/// Panics in CI if there is no control plane.
+pub fn run_locked_down(
+    test: &str,
+    rounds: usize,
+    cases: &[(&'static str, Case)],
+    prepare: fn(),
+) -> ! {
+    run_in(TestEnv::start_locked_down(), test, rounds, cases, prepare)
+}
+
+fn run_in(
+    env: impl Future<Output = TestEnv>,
+    test: &str,
+    rounds: usize,
+    cases: &[(&'static str, Case)],
+    prepare: fn(),
+) -> ! {
     let mut arguments = Arguments::from_args();
     // The cases share one server, some of them stop it, and all are timing-sensitive.
     arguments.test_threads = Some(1);
@@ -35,7 +58,7 @@ pub fn run(test: &str, rounds: usize, cases: &[(&'static str, Case)], prepare: f
     let runtime = Arc::new(Runtime::new().expect("a runtime"));
     let stage = (!missing && !arguments.list).then(|| {
         prepare();
-        Arc::new(Mutex::new(runtime.block_on(TestEnv::start())))
+        Arc::new(Mutex::new(runtime.block_on(env)))
     });
     let trials = cases.iter().map(|(name, case)| {
         let (runtime, stage) = (runtime.clone(), stage.clone());

@@ -1,9 +1,10 @@
 //! The end-to-end test environment: a control plane with KWOK nodes, and fleets that each have
 //! their own namespace.
 
-use super::{Command, PodObserver, Proxy};
+use super::{Command, PodObserver, Proxy, wait_until};
 use crate::{
-    control_plane::{Admin, ControlPlane},
+    compliant,
+    control_plane::{Admin, ControlPlane, USERS},
     manifests,
 };
 use evenkeel::kube::{KubeCluster, KubeOptions};
@@ -12,11 +13,15 @@ use kube::{
     config::{KubeConfigOptions, Kubeconfig},
 };
 use serde_json::{Value, json};
-use std::path::{Path, PathBuf};
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
 use tempfile::TempDir;
 
 /// The user that the command runs as. It has exactly the permissions that `KubeCluster` requires.
 pub const USER: &str = "fleet-controller";
+const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
 
 /// A control plane on which pods are scheduled and run, used by one test case at a time.
 pub struct TestEnv {
@@ -33,18 +38,30 @@ pub struct TestEnv {
 impl TestEnv {
     /// Starts a new control plane and sets up the environment.
     pub async fn start() -> Self {
+        Self::with_control_plane(Self::start_control_plane().await).await
+    }
+
+    /// Like [`start`](Self::start), but the cluster is [locked down](ControlPlane::lock_down), and
+    /// users have their permissions only in the fleets' namespaces.
+    pub async fn start_locked_down() -> Self {
+        let mut plane = Self::start_control_plane().await;
+        plane.lock_down().await;
+        Self::with_control_plane(plane).await
+    }
+
+    async fn start_control_plane() -> ControlPlane {
         let builder = ControlPlane::builder()
             .scheduler(true)
             .controller_manager(true)
             .kwok_nodes(4);
-        Self::with_control_plane(builder.start().await).await
+        builder.start().await
     }
 
     /// Sets up the environment on a running control plane.
     pub async fn with_control_plane(plane: ControlPlane) -> Self {
         let admin = plane.admin();
         let kubeconfig = plane.kubeconfig_for(USER);
-        grant(&admin, USER, permissions()).await;
+        grant(&plane, USER, permissions()).await;
         Self {
             plane,
             admin,
@@ -69,12 +86,33 @@ impl TestEnv {
     /// Creates a namespace called `name` and returns a fleet of the same name. In later rounds, the
     /// round number is appended.
     pub async fn fleet(&self, name: &str) -> Fleet {
-        let name = match self.round {
+        let name = self.name_in_round(name);
+        self.admin.create_namespace(&name).await;
+        self.fleet_in(name, self.plane.is_locked_down()).await
+    }
+
+    /// Like [`fleet`](Self::fleet), in a namespace that is
+    /// [exempt from the policies](Admin::create_namespace_without_policies). A group with `image`
+    /// needs that, because only a template can have labels and probes.
+    pub async fn fleet_without_policies(&self, name: &str) -> Fleet {
+        let name = self.name_in_round(name);
+        self.admin.create_namespace_without_policies(&name).await;
+        self.fleet_in(name, false).await
+    }
+
+    fn name_in_round(&self, name: &str) -> String {
+        match self.round {
             0 => name.to_owned(),
             round => format!("{name}-{round}"),
-        };
-        self.admin.create_namespace(&name).await;
+        }
+    }
+
+    async fn fleet_in(&self, name: String, has_policies: bool) -> Fleet {
+        if self.plane.is_locked_down() {
+            grant_in(&self.admin, &name).await;
+        }
         Fleet {
+            has_policies,
             dir: self.dir.path().to_owned(),
             kubeconfig: self.kubeconfig.clone(),
             observer: PodObserver::watch(self.plane.client(), &name).await,
@@ -86,7 +124,7 @@ impl TestEnv {
     /// Returns a kubeconfig for another user, which gets the Role rules `rules` instead of
     /// [`permissions`]. Calling this again for the same user replaces its rules.
     pub async fn user(&self, name: &str, rules: Value) -> PathBuf {
-        grant(&self.admin, name, rules).await;
+        grant(&self.plane, name, rules).await;
         self.plane.kubeconfig_for(name)
     }
 
@@ -122,22 +160,42 @@ pub fn permissions() -> Value {
     role.expect("a role")["rules"].take()
 }
 
-/// Grants `user` exactly the given rules.
-async fn grant(admin: &Admin, user: &str, rules: Value) {
-    const ROLES: &str = "/apis/rbac.authorization.k8s.io/v1/clusterroles";
-    let role = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
-        "metadata": {"name": user}, "rules": rules});
-    let binding = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding",
-        "metadata": {"name": user},
-        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": user},
-        "subjects": [{"apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": user}]});
-    if admin.post(ROLES, &role).await.is_ok() {
-        const BINDINGS: &str = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings";
-        admin.post(BINDINGS, &binding).await.expect("created");
-    } else {
-        let changed = admin.merge(&format!("{ROLES}/{user}"), &role).await;
+/// Grants `user` exactly the given rules. On a locked-down cluster, they apply only where
+/// [`grant_in`] binds them.
+async fn grant(plane: &ControlPlane, user: &str, rules: Value) {
+    let (admin, roles) = (plane.admin(), format!("{RBAC}/clusterroles"));
+    let role = json!({"metadata": {"name": user}, "rules": rules});
+    if admin.post(&roles, &role).await.is_err() {
+        let changed = admin.merge(&format!("{roles}/{user}"), &role).await;
         changed.expect("changed");
+    } else if !plane.is_locked_down() {
+        let bindings = format!("{RBAC}/clusterrolebindings");
+        admin
+            .post(&bindings, &binding(user))
+            .await
+            .expect("created");
     }
+}
+
+/// Lets each user's rules apply in one namespace, as those of a Role do.
+async fn grant_in(admin: &Admin, namespace: &str) {
+    let bindings = format!("{RBAC}/namespaces/{namespace}/rolebindings");
+    // The authorizer sees the bindings in order, so it suffices to wait for the last.
+    for user in USERS.into_iter().filter(|user| *user != USER).chain([USER]) {
+        admin
+            .post(&bindings, &binding(user))
+            .await
+            .expect("created");
+    }
+    let is_bound = async || admin.may(USER, namespace, "list", "pods").await;
+    wait_until("the role is bound", Duration::from_secs(60), is_bound).await;
+}
+
+/// Returns a binding of `user` to the ClusterRole of the same name.
+fn binding(user: &str) -> Value {
+    json!({"metadata": {"name": user},
+        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": user},
+        "subjects": [{"apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": user}]})
 }
 
 /// A fleet under test, with its namespace and an independent pod watch.
@@ -146,6 +204,7 @@ pub struct Fleet {
     pub name: String,
     /// The test's own view of the fleet's pods.
     pub observer: PodObserver,
+    has_policies: bool,
     dir: PathBuf,
     kubeconfig: PathBuf,
     admin: Admin,
@@ -167,11 +226,16 @@ impl Fleet {
         cluster.expect("a valid kubeconfig")
     }
 
-    /// Writes a fleet file with a single group, and the given target, shutdown mode and config.
+    /// Writes a fleet file with a single group, and the given target, shutdown mode and config. The
+    /// group has a template if the namespace's policies require one.
     #[must_use]
     pub fn file(&self, target: usize, shutdown: &str, config: Value) -> PathBuf {
-        let group = json!({"target": target, "image": "registry.example/worker:1",
-            "resources": {"cpu": "10m", "memory": "16Mi"}});
+        let group = if self.has_policies {
+            json!({"target": target, "template": compliant::template("executor", "worker:1")})
+        } else {
+            json!({"target": target, "image": "registry.example/worker:1",
+                "resources": {"cpu": "10m", "memory": "16Mi"}})
+        };
         self.file_with_group(group, shutdown, config)
     }
 

@@ -135,7 +135,8 @@ pub async fn bad_kubeconfigs(env: &mut TestEnv) {
     let run = || {
         let run = Command::new().arg("run").arg(&file);
         let run = run.args(["--namespace", "missing", "--kubeconfig"]);
-        run.arg(env.kubeconfig())
+        // Only a user with permissions in all namespaces learns that one is missing.
+        run.arg(env.plane.kubeconfig())
     };
     let output = run().args(["--for", "3s"]).run(ERROR_TIMEOUT).await;
     let text = output.text();

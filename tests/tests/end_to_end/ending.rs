@@ -1,7 +1,10 @@
 //! Every way of shutting down a fleet removes all of its objects and reports progress.
 
 use crate::TIMEOUT;
-use evenkeel_tests::end_to_end::{Child, Fleet, Line, Output, TestEnv};
+use evenkeel_tests::{
+    compliant,
+    end_to_end::{Child, Fleet, Line, Output, TestEnv},
+};
 use rustix::process::Signal;
 use serde_json::json;
 use std::time::Duration;
@@ -139,10 +142,9 @@ pub async fn nothing_left_after_a_drain(env: &mut TestEnv) {
 /// Ctrl-C exits and leaves everything in place.
 pub async fn a_second_ctrl_c(env: &mut TestEnv) {
     let fleet = env.fleet("ctrl-c").await;
-    let group = json!({"target": 5, "template": {
-        "metadata": {"finalizers": ["test.example/hold"]},
-        "spec": {"containers": [{"name": "main", "image": "registry.example/worker:1"}]},
-    }});
+    let mut template = compliant::template("main", "worker:1");
+    template["metadata"]["finalizers"] = json!(["test.example/hold"]);
+    let group = json!({"target": 5, "template": template});
     let file = fleet.file_with_group(group, "delete", json!({}));
     let mut child = run_to_target(&fleet, &file).await;
     child.signal(Signal::INT);

@@ -14,7 +14,7 @@ use std::{collections::BTreeMap, process::Command};
 pub async fn ramp(env: &mut TestEnv) {
     let target: usize = std::env::var("EVENKEEL_E2E_EXECUTORS")
         .map_or(200, |number| number.parse().expect("a number"));
-    let fleet = env.fleet("ramp").await;
+    let fleet = env.fleet_without_policies("ramp").await;
     let example = std::fs::read_to_string(workspace().join("examples/kube.yaml"));
     let example = example.expect("the example");
     assert_eq!(example.matches("target: 500").count(), 1, "{example}");

@@ -1,7 +1,10 @@
 //! A fleet as Spark's allocator configures it, under the Role that Spark's operators grant.
 
 use crate::TIMEOUT;
-use evenkeel_tests::end_to_end::{Fleet, Line, TestEnv, wait_until};
+use evenkeel_tests::{
+    compliant::{self, NAME_LABEL},
+    end_to_end::{Fleet, Line, TestEnv, wait_until},
+};
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use std::path::PathBuf;
@@ -12,10 +15,10 @@ const CLASS: &str = "least-rights";
 
 /// Writes a fleet file with two executors whose pod names start with `prefix`.
 fn fleet_file(fleet: &Fleet, prefix: &str) -> PathBuf {
-    let container = json!({"name": "executor", "image": "registry.example/spark:4",
-        "env": [{"name": "SPARK_EXECUTOR_ID", "value": PLACEHOLDER}],
-        "volumeMounts": [{"name": "spill", "mountPath": "/data"}]});
-    let labels = json!({"spark-exec-id": PLACEHOLDER, "app.kubernetes.io/managed-by": "Helm"});
+    let mut container = compliant::container("executor", "spark:4");
+    container["env"] = json!([{"name": "SPARK_EXECUTOR_ID", "value": PLACEHOLDER}]);
+    container["volumeMounts"] = json!([{"name": "spill", "mountPath": "/data"}]);
+    let labels = json!({"spark-exec-id": PLACEHOLDER, "app.kubernetes.io/managed-by": "Helm", NAME_LABEL: "spark"});
     let group = json!({
         "target": 2, "number_placeholder": PLACEHOLDER, "inject_env": false,
         "claims": {"size": "1Gi", "storage_class": CLASS, "wait": true, "volume": "spill",

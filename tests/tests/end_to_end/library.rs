@@ -1,7 +1,10 @@
 //! A fleet file that the library's driver runs, without the command.
 
 use crate::TIMEOUT;
-use evenkeel_tests::end_to_end::{Command, TestEnv, USER, cargo_build, wait_until};
+use evenkeel_tests::{
+    compliant,
+    end_to_end::{Command, TestEnv, USER, cargo_build, wait_until},
+};
 use rustix::process::Signal;
 use serde_json::json;
 
@@ -15,7 +18,7 @@ pub async fn run_file_example(env: &mut TestEnv) {
     let file = json!({
         "fleet": fleet.name, "cluster": "kube", "namespace": fleet.name,
         "config": {"owner": "none", "lease_file": lease_file, "pod_name_prefix": "worker-"},
-        "groups": {"small": {"target": 2, "image": "registry.example/worker:1"}},
+        "groups": {"small": {"target": 2, "template": compliant::template("executor", "worker:1")}},
     });
     let file = fleet.write("fleet.yaml", &file.to_string());
     let command = Command::with_program(example.path()).arg(file);

@@ -2,7 +2,10 @@
 
 use crate::TIMEOUT;
 use evenkeel::{PodTemplate, Shutdown};
-use evenkeel_tests::end_to_end::{Child, Command, Fleet, Line, TestEnv, permissions, wait_until};
+use evenkeel_tests::{
+    compliant,
+    end_to_end::{Child, Command, Fleet, Line, TestEnv, permissions, wait_until},
+};
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use std::{
@@ -10,12 +13,17 @@ use std::{
     sync::Arc,
 };
 
+fn template() -> PodTemplate {
+    PodTemplate::from_value(compliant::template("executor", "worker:1")).expect("a template")
+}
+
 /// Writes a fleet file for two executors. `top` and `config` add keys.
 fn file(fleet: &Fleet, top: &str, config: &str) -> PathBuf {
     let text = format!(
         "{{fleet: {}, cluster: kube, {top} config: {{engine: none, healthy_after: 1s, {config}}},
-          groups: {{workers: {{target: 2, image: 'registry.example/worker:1'}}}}}}",
-        fleet.name
+          groups: {{workers: {{target: 2, template: {}}}}}}}",
+        fleet.name,
+        template().value()
     );
     fleet.write("fleet.yaml", &text)
 }
@@ -114,10 +122,9 @@ pub async fn expiry_after_kill(env: &mut TestEnv) {
 pub async fn outliving_on_request(env: &mut TestEnv) {
     let fleet = env.fleet("outliving").await;
     let start = async || {
-        let template = PodTemplate::from_image("registry.example/worker:1").expect("a template");
         let builder = evenkeel::Fleet::builder(fleet.name.as_str());
         let cluster = Arc::new(fleet.cluster(env.kubeconfig()).await);
-        let running = builder.group("workers", 2, template).start(cluster);
+        let running = builder.group("workers", 2, template()).start(cluster);
         wait_until("there are pods and a timer", TIMEOUT, async || {
             uids(env, &fleet).await.len() == 2 && env.admin.timers(&fleet.name).await.len() == 1
         })
@@ -163,7 +170,8 @@ async fn set_job_quota(env: &TestEnv, fleet: &Fleet, jobs: u32) {
         "spec": {"hard": {"count/jobs.batch": jobs.to_string()}}});
     env.admin.post(&quotas, &quota).await.expect("created");
     wait_until("the quota applies", TIMEOUT, async || {
-        env.admin.items(&quotas).await[0]["status"]["used"].is_object()
+        let quota = env.admin.get(&format!("{quotas}/jobs")).await;
+        quota.expect("a quota")["status"]["used"].is_object()
     })
     .await;
 }
@@ -176,8 +184,7 @@ pub async fn no_owner_is_possible(env: &mut TestEnv) {
         let output = run().run(TIMEOUT).await;
         assert_eq!(output.code(), Some(2), "{}", output.errors());
         let preview = run().arg("--dry-run").run(TIMEOUT).await;
-        let template = PodTemplate::from_image("registry.example/worker:1").expect("a template");
-        let builder = evenkeel::Fleet::builder(fleet.name.as_str()).group("workers", 2, template);
+        let builder = evenkeel::Fleet::builder(fleet.name.as_str()).group("workers", 2, template());
         let running = builder.start(Arc::new(fleet.cluster(kubeconfig).await));
         let running = running.expect("the config is valid");
         let error = running

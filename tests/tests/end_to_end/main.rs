@@ -1,5 +1,5 @@
-//! End-to-end tests of the built `evenkeel` binary on a real control plane. Run with `cargo test -p
-//! evenkeel-tests --test end_to_end [-- CASE]`.
+//! End-to-end tests of the built `evenkeel` binary on a real, locked-down control plane. Run with
+//! `cargo test -p evenkeel-tests --test end_to_end [-- CASE]`.
 //!
 //! `EVENKEEL_E2E_EXECUTORS=500` scales up to 500 executors (default 200), `EVENKEEL_E2E_FULL=1`
 //! kills the command at ten points (default four), and `EVENKEEL_E2E_QUIET=600` observes an idle
@@ -13,6 +13,7 @@ mod killed;
 mod least_rights;
 mod library;
 mod lifetime;
+mod profile;
 mod quiet;
 mod records;
 mod secured;
@@ -20,11 +21,12 @@ mod tokens;
 
 use evenkeel_tests::{
     cases,
-    end_to_end::{Case, binary, run},
+    end_to_end::{Case, binary, run_locked_down},
 };
 use std::time::Duration;
 
 const CASES: &[(&str, Case)] = cases! {
+    profile: profile_enforces_its_policies, profile_restricts_pods, profile_has_a_quota_on_every_kind, profile_grants_only_the_documented_role;
     growing: ramp, deleted_by_kubectl;
     quiet: quiet;
     killed: killed_at_every_create;
@@ -43,7 +45,7 @@ const CASES: &[(&str, Case)] = cases! {
 const TIMEOUT: Duration = Duration::from_secs(120);
 
 fn main() {
-    run("end_to_end", 1, CASES, || {
+    run_locked_down("end_to_end", 1, CASES, || {
         // Build the binary before any timing starts.
         let _ = binary();
     });

@@ -3,6 +3,7 @@
 use crate::TIMEOUT;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use evenkeel_tests::{
+    compliant,
     end_to_end::{Child, Fleet, Line, TestEnv, permissions, wait_until},
     free_port,
 };
@@ -82,9 +83,9 @@ pub async fn tokens_are_in_secrets(env: &mut TestEnv) {
 /// A driver that crashes between a pod and its Secret leaves a pending pod, which the next one keeps.
 pub async fn next_driver_creates_missing_secrets(env: &mut TestEnv) {
     let fleet = env.fleet("missing-secrets").await;
-    let container = json!({"name": "executor", "image": "registry.example/worker:1"});
-    let pod = json!({"nodeSelector": {"no": "node"}, "containers": [container]});
-    let group = json!({"target": 2, "template": {"spec": pod}});
+    let mut template = compliant::template("executor", "worker:1");
+    template["spec"]["nodeSelector"] = json!({"no": "node"});
+    let group = json!({"target": 2, "template": template});
     let file = fleet.file_with_group(group, "delete", json!({}));
     let mut first = start(&fleet, &file, env.kubeconfig());
     check_secrets(env, &fleet, 2).await;

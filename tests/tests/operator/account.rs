@@ -5,7 +5,10 @@ use crate::{
     evictions::install_webhook,
     kit::{Cluster, INSTALLATION, fleet},
 };
-use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
+use evenkeel_tests::{
+    compliant::{self, NAME_LABEL, REGISTRY},
+    control_plane::{ControlPlane, should_skip_without_kubectl},
+};
 use serde_json::{Value, json};
 
 const ACCOUNT: &str = "evenkeel-operator";
@@ -16,16 +19,16 @@ const REFUSAL: &str = "requires permission to patch pods/status";
 const GATE: &str = "evenkeel.dev/takes-tasks";
 
 fn object(version: &str, kind: &str, name: &str, spec: &Value) -> Value {
-    json!({"apiVersion": version, "kind": kind, "metadata": {"name": name}, "spec": spec})
+    json!({"apiVersion": version, "kind": kind, "metadata": {"name": name, "labels": {NAME_LABEL: "a"}}, "spec": spec})
 }
 
 fn pod_spec(account: &str) -> Value {
-    json!({"serviceAccountName": account, "containers": [{"name": "a", "image": "a:1"}]})
+    json!({"serviceAccountName": account, "containers": [compliant::container("a", "a:1")]})
 }
 
 /// Returns one object of each kind that leads to a pod or a token of `account`.
 fn users_of(account: &str) -> Vec<Value> {
-    let labels = json!({"app": "a"});
+    let labels = json!({NAME_LABEL: "a"});
     let template = json!({"metadata": {"labels": labels}, "spec": pod_spec(account)});
     let workload = json!({"selector": {"matchLabels": labels}, "template": template});
     let mut job = json!({"template": template});
@@ -67,7 +70,7 @@ async fn role_edit_gains_nothing_from_the_operators_account() {
     let mut operator_pod = object("v1", "Pod", OPERATOR_POD, &pod_spec(ACCOUNT));
     let mut worker = object("v1", "Pod", "worker", &pod_spec("other"));
     worker["spec"]["readinessGates"] = json!([{"conditionType": GATE}]);
-    operator_pod["metadata"]["labels"] = json!({"app": "operator"});
+    operator_pod["metadata"]["labels"]["app"] = "operator".into();
     // No controller runs that would fill the role `edit` from its parts. Before a patch, kubectl
     // reads the status, which the operator never does.
     cluster.sh(&format!(
@@ -92,8 +95,8 @@ async fn role_edit_gains_nothing_from_the_operators_account() {
     let tenant = "kubectl -n shop --as=tenant";
     for request in [
         format!("create token {ACCOUNT}"),
-        format!("set image pod/{OPERATOR_POD} a=other:1"),
-        format!("debug {OPERATOR_POD} --image=other:1 --profile=general"),
+        format!("set image pod/{OPERATOR_POD} a={REGISTRY}other:1"),
+        format!("debug {OPERATOR_POD} --image={REGISTRY}other:1 --profile=restricted"),
         format!("exec {OPERATOR_POD} -- true"),
     ] {
         let output = cluster.refused(&format!("{tenant} {request}"));

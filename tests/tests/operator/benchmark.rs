@@ -99,7 +99,8 @@ async fn many_fleets() {
     fs::write(&policy, rules.to_string()).expect("the policy is written");
     let audit = format!("--audit-policy-file={}", policy.path().display());
     let plane = ControlPlane::builder().api_server_flag(&audit);
-    let mut cluster = Cluster::start(plane, &["many", "shop", "bad", "other"]).await;
+    // The locked-down profile's quota is too small, and its webhook would distort the figures.
+    let mut cluster = Cluster::start_open(plane, &["many", "shop", "bad", "other"]).await;
     cluster.start_operator();
 
     with_kubelet(&cluster, "many", start_fleets(&cluster, count)).await;

@@ -23,7 +23,7 @@ async fn drain_waits_for_busy_workers_and_can_be_ended() {
     cluster.sh("kubectl taint nodes --all node.kubernetes.io/not-ready-");
     let mut tasks = fleet("tasks", 1);
     tasks["spec"]["surviveDrains"] = true.into();
-    tasks["spec"]["template"]["metadata"] = json!({"labels": {"app": "tasks"}});
+    tasks["spec"]["template"]["metadata"]["labels"]["app"] = "tasks".into();
     cluster.sh(&apply("shop", &tasks));
     cluster.start_operator();
     let busy = cluster

@@ -8,6 +8,7 @@ use crate::{
     patch,
 };
 use evenkeel_tests::{
+    compliant,
     control_plane::{ControlPlane, should_skip_without_kubectl, workspace},
     free_port,
 };
@@ -58,7 +59,7 @@ pub async fn start_cluster() -> (Cluster, Vec<String>) {
 
 pub async fn start_fleet(cluster: &Cluster, replicas: usize) -> Vec<Worker> {
     let mut tasks = fleet("tasks", replicas as u64);
-    tasks["spec"]["template"]["metadata"] = json!({"labels": {"app": "tasks"}});
+    tasks["spec"]["template"]["metadata"]["labels"]["app"] = "tasks".into();
     cluster.sh(&apply("shop", &tasks));
     let has_reported = |workers: &[Worker], fleet: &Value| {
         let states = "kubectl -n shop get pods -l evenkeel.dev/state=silent -o name";
@@ -192,7 +193,7 @@ async fn drain_a_node_across_a_restart(cluster: &mut Cluster, flags: &[String]) 
     assert_eq!(code, 500, "{message}");
     // The pod of a driver has a similar name.
     let pod = "driver-exec-1-1";
-    cluster.sh(&format!("kubectl -n shop run {pod} --image=other:1"));
+    cluster.sh(&apply("shop", &compliant::pod(pod)));
     assert_eq!(evict(cluster, pod, json!({})).await.0, 201);
 
     cluster.start_operator_with(None, flags);

@@ -170,7 +170,7 @@ fn follow_kustomize(cluster: &Cluster) {
         "components": ["kustomize"], "resources": ["fleet.yaml"],
         "configMapGenerator": [{"name": "settings", "literals": ["A=1"]}],
         "labels": [{"pairs": {"team": "a"}, "includeTemplates": true}],
-        "replicas": [{"name": "tasks", "count": 7}], "images": [{"name": "worker", "newTag": "2"}],
+        "replicas": [{"name": "tasks", "count": 7}], "images": [{"name": "registry.example/worker", "newTag": "2"}],
     });
     let directory = tempfile::tempdir().expect("a directory");
     let path = directory.path().display();
@@ -185,7 +185,7 @@ fn follow_kustomize(cluster: &Cluster) {
     assert_eq!(container["envFrom"][0]["configMapRef"]["name"], *name);
     assert_eq!(
         (&container["image"], &spec["replicas"]),
-        (&json!("worker:2"), &json!(7))
+        (&json!("registry.example/worker:2"), &json!(7))
     );
     assert_eq!(spec["template"]["metadata"]["labels"]["team"], "a");
 }

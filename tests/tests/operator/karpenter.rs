@@ -95,8 +95,8 @@ async fn karpenter_replaces_and_consolidates_nodes_of_busy_workers() {
     let class = json!({"apiVersion": "karpenter.kwok.sh/v1alpha1", "kind": "KWOKNodeClass",
         "metadata": {"name": "class"}, "spec": {"nodeRegistrationDelay": "5s"}});
     let mut tasks = fleet("tasks", 2);
-    tasks["spec"]["template"]["spec"]["containers"][0]["resources"] =
-        json!({"requests": {"cpu": "900m"}});
+    tasks["spec"]["template"]["spec"]["containers"][0]["resources"]["requests"]["cpu"] =
+        "900m".into();
     for object in [&class, &node_pool("1"), &tasks] {
         cluster.sh(&apply("shop", object));
     }

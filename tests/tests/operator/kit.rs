@@ -1,7 +1,8 @@
-//! A control plane with the Fleet resource, and an operator that has only the chart's permissions.
+//! A locked-down control plane with the Fleet resource, and an operator that has only the chart's permissions.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use evenkeel_tests::{
+    compliant::{self, REGISTRY},
     control_plane::{Admin, Builder, ControlPlane, workspace},
     end_to_end::{Child, Command, binary},
     free_port,
@@ -42,6 +43,7 @@ pub struct Cluster {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Worker {
     pub name: String,
+    /// The image, without its registry.
     pub image: String,
     /// The port and the URL path of its reports.
     pub port: u16,
@@ -54,10 +56,10 @@ pub fn fleets(namespace: &str) -> String {
 }
 
 pub fn fleet(name: &str, replicas: u64) -> Value {
-    let pod =
-        json!({"restartPolicy": "Always", "containers": [{"name": "worker", "image": "worker:1"}]});
+    let mut template = compliant::template("worker", "worker:1");
+    template["spec"]["restartPolicy"] = "Always".into();
     json!({"apiVersion": "evenkeel.dev/v1alpha1", "kind": "Fleet", "metadata": {"name": name},
-        "spec": {"replicas": replicas, "template": {"spec": pod}}})
+        "spec": {"replicas": replicas, "template": template}})
 }
 
 pub fn items(list: &Value) -> &[Value] {
@@ -110,9 +112,20 @@ async fn post_to(port: u16, path: &str, token: &str, headers: &str) -> (u16, Str
 }
 
 impl Cluster {
-    /// Starts a control plane on which the operator may run cluster-wide from the namespace `system`.
+    /// Starts a locked-down control plane on which the operator may run cluster-wide from the namespace
+    /// `system`.
     pub async fn start(plane: Builder, namespaces: &[&str]) -> Self {
-        let plane = plane.start().await;
+        let mut plane = plane.start().await;
+        plane.lock_down().await;
+        Self::on(plane, namespaces).await
+    }
+
+    /// Like [`start`](Self::start), without the locked-down profile.
+    pub async fn start_open(plane: Builder, namespaces: &[&str]) -> Self {
+        Self::on(plane.start().await, namespaces).await
+    }
+
+    async fn on(plane: ControlPlane, namespaces: &[&str]) -> Self {
         let cluster = Self {
             admin: plane.admin(),
             plane,
@@ -301,7 +314,7 @@ impl Cluster {
         Some(Worker {
             name: text(&pod["metadata"]["name"]),
             port: port.parse().expect("a port"),
-            image: text(&container["image"]),
+            image: text(&container["image"]).replace(REGISTRY, ""),
             path: format!("/{prefix}/v1/executors/{id}/work"),
             token,
         })

@@ -1,5 +1,5 @@
-//! The operator on a real control plane with KWOK nodes, used through kubectl. No program runs in
-//! the pods, so the test sends their reports.
+//! The operator on a real, locked-down control plane with KWOK nodes, used through kubectl. No program
+//! runs in the pods, so the test sends their reports.
 //!
 //! `cargo test -p evenkeel-tests --test operator`. With `-- --ignored --nocapture many_fleets`, it runs the
 //! benchmark instead; `FLEETS` sets its size.
@@ -21,7 +21,10 @@ mod secrets;
 mod upgrade;
 mod workloads;
 
-use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
+use evenkeel_tests::{
+    compliant,
+    control_plane::{ControlPlane, should_skip_without_kubectl},
+};
 use futures::future::join_all;
 use kit::{Cluster, TIMEOUT, Worker, condition, fleet, items, text};
 use rustix::process::Signal;
@@ -88,7 +91,7 @@ fn force_deletion(namespace: &str) -> String {
 }
 
 fn with_container(name: &str, image: &str) -> Value {
-    json!({"template": {"spec": {"containers": [{"name": name, "image": image}]}}})
+    json!({"template": {"spec": {"containers": [compliant::container(name, image)]}}})
 }
 
 #[track_caller]

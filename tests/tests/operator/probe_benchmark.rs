@@ -18,7 +18,8 @@ const MAX_GAP: Duration = Duration::from_secs(7);
 async fn many_probes() {
     let (count, total) = (setting("FLEETS", 1), setting("WORKERS", 10_000));
     let window = Duration::from_secs(setting("REST_SECONDS", 60).into());
-    let mut cluster = Cluster::start(ControlPlane::builder(), &["many"]).await;
+    // The locked-down profile's quota is too small for this many workers.
+    let mut cluster = Cluster::start_open(ControlPlane::builder(), &["many"]).await;
     cluster.start_operator();
     let workers = ProbedWorkers::new(free_port());
     let start = async {

@@ -7,7 +7,7 @@ use crate::{
     patch,
     restrictions::Policy,
 };
-use evenkeel_tests::control_plane::should_skip_without_kubectl;
+use evenkeel_tests::{compliant, control_plane::should_skip_without_kubectl};
 use serde_json::json;
 
 /// A program in a container, with the name of its process, which may be empty.
@@ -34,7 +34,7 @@ async fn pod_stays_until_its_last_program_has_drained() {
     }
     let mut cluster = cluster_with_node().await;
     let mut tasks = on_node("tasks", 1);
-    let containers = ["mail", "pool"].map(|name| json!({"name": name, "image": "worker:1"}));
+    let containers = ["mail", "pool"].map(|name| compliant::container(name, "worker:1"));
     tasks["spec"]["template"]["spec"]["containers"] = json!(containers);
     cluster.sh(&apply("shop", &tasks));
     cluster.start_operator();
@@ -86,8 +86,9 @@ async fn refused_pod_update_is_reported_and_delays_only_the_first_task() {
     let mut cluster = cluster_with_node().await;
     Policy::NoPodUpdates.install(&cluster).await;
     Policy::NoPodUpdates.apply_to(&cluster, "shop").await;
-    let is_refused = "kubectl -n shop run a --image=a --dry-run=server 2>&1 | grep 'forbids this'";
-    cluster.until_ok(is_refused).await;
+    let create = apply("shop", &compliant::pod("a"));
+    let is_refused = format!("{create} --dry-run=server 2>&1 | grep 'forbids this'");
+    cluster.until_ok(&is_refused).await;
     cluster.sh(&apply("shop", &on_node("tasks", 1)));
     cluster.start_operator();
     let mut pods = cluster

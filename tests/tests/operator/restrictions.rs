@@ -1,6 +1,7 @@
-//! Admission policies and quotas, as shared clusters have them.
+//! Admission policies and quotas that some shared clusters have, beyond the locked-down profile.
 
 use crate::kit::Cluster;
+use evenkeel_tests::compliant;
 use serde_json::json;
 
 const ADMISSION: &str = "/apis/admissionregistration.k8s.io/v1";
@@ -80,7 +81,8 @@ impl Policy {
         self.apply_to(cluster, name).await;
         let variable =
             json!({"name": "A", "valueFrom": {"secretKeyRef": {"name": "a", "key": "a"}}});
-        let pod = json!({"metadata": {"name": "a"}, "spec": {"containers": [{"name": "a", "image": "a", "env": [variable]}]}});
+        let mut pod = compliant::pod("a");
+        pod["spec"]["containers"][0]["env"] = json!([variable]);
         let path = format!("/api/v1/namespaces/{name}/pods?dryRun=All");
         let is_enforced = async || {
             format!("{:?}", cluster.admin.post(&path, &pod).await).contains("forbids this")

@@ -52,7 +52,7 @@ async fn outlast_a_broken_webhook(cluster: &Cluster) {
         operations: &["CREATE"],
         labels: &[],
     };
-    cluster.admin.add_webhook(webhook).await;
+    let webhook = cluster.admin.add_webhook(webhook).await;
     cluster
         .until_ok("! kubectl -n shop create secret generic any --dry-run=server")
         .await;
@@ -69,8 +69,8 @@ async fn outlast_a_broken_webhook(cluster: &Cluster) {
         cluster.sh(&format!("kubectl -n shop get pods -o jsonpath='{tokens}'")),
         ""
     );
-    cluster
-        .sh("kubectl delete mutatingwebhookconfigurations,validatingwebhookconfigurations --all");
+    let deleted = cluster.admin.delete(&webhook, &json!({})).await;
+    deleted.expect("a webhook");
     cluster
         .work_until("their replacements report", &[], is_ready_with(2))
         .await;
@@ -95,7 +95,9 @@ async fn label_all_objects(cluster: &Cluster) {
     Policy::NeedsLabel.install(cluster).await;
     Policy::NeedsLabel.apply_to(cluster, "labeled").await;
     let mut tasks = on_node("tasks", 1);
-    tasks["spec"]["template"]["metadata"] = json!({"name": "ignored", "labels": {"app": "tasks"}});
+    let metadata = &mut tasks["spec"]["template"]["metadata"];
+    metadata["name"] = "ignored".into();
+    metadata["labels"]["app"] = "tasks".into();
     cluster.sh(&apply("labeled", &tasks));
     let refusal =
         "kubectl -n labeled get fleet tasks -o json | grep 'cannot write.*Lease.*needs-label'";

@@ -4,11 +4,12 @@ use crate::{
     apply,
     drains::{grant_permissions, until_reason},
     evictions::install_webhook,
-    hardening::{cluster_with_node, on_node},
+    hardening::on_node,
     is_ready_with,
-    kit::condition,
+    kit::{Cluster, condition},
     patch,
 };
+use evenkeel_tests::control_plane::ControlPlane;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -16,8 +17,11 @@ use serde_json::json;
 async fn upgrade_replaces_no_pod() {
     let released =
         std::env::var("EVENKEEL_RELEASED_BIN").expect("the path of the released command");
-    let mut cluster = cluster_with_node().await;
-    cluster.admin.create_namespace("other").await;
+    // The locked-down profile refuses the Secrets of released versions, and the template below.
+    let plane = ControlPlane::builder().kwok_nodes(1);
+    let mut cluster = Cluster::start_open(plane, &["shop", "other"]).await;
+    let controllers = ["--controllers=garbagecollector"];
+    cluster.plane.start_controller_manager(&controllers);
     cluster.sh(&format!("'{released}' crd | kubectl apply -f -"));
     // The field `drainBy` shows when the server has replaced the schema, unless the release has it.
     let is_replaced =

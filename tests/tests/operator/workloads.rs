@@ -4,14 +4,17 @@ use crate::{
     apply, assert_has,
     kit::{Cluster, OPERATOR_USER, ROLES, Worker, chart_rules, condition, fleet, items},
 };
-use evenkeel_tests::control_plane::{ControlPlane, should_skip_without_kubectl};
+use evenkeel_tests::{
+    compliant::{self, NAME_LABEL},
+    control_plane::{ControlPlane, should_skip_without_kubectl},
+};
 use serde_json::{Value, json};
 
 const DEPLOYMENT: &str = "/apis/apps/v1/namespaces/shop/deployments/web";
 
 fn deployment() -> Value {
-    let labels = json!({"app": "web"});
-    let container = json!({"name": "worker", "image": "worker:1"});
+    let labels = json!({"app": "web", NAME_LABEL: "web"});
+    let container = compliant::container("worker", "worker:1");
     let pod = json!({"nodeName": "kwok-0", "containers": [container]});
     json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {
         "replicas": 2, "selector": {"matchLabels": labels},
@@ -20,7 +23,7 @@ fn deployment() -> Value {
 
 fn referring(name: &str) -> Value {
     let mut fleet = fleet(name, 2);
-    let sidecar = json!({"spec": {"containers": [{"name": "reporter", "image": "reporter:1"}]}});
+    let sidecar = json!({"spec": {"containers": [compliant::container("reporter", "reporter:1")]}});
     fleet["spec"] =
         json!({"replicas": 2, "workloadRef": {"name": "web"}, "templatePatch": sidecar});
     // As Kustomize's common labels do.
@@ -155,7 +158,7 @@ async fn fail_on_a_bad_release(cluster: &Cluster) {
     let wait = "evenkeel wait tasks -n shop --timeout 2m";
     cluster.sh(&crate::patch(json!({"roll": {"progressTimeout": "3s"}})));
     cluster.sh(wait);
-    cluster.sh("kubectl -n shop set image deployment/web worker=worker:bad");
+    cluster.sh("kubectl -n shop set image deployment/web worker=registry.example/worker:bad");
     assert_has(&cluster.refused(wait), "has failed: RolloutStalled");
     cluster.sh(&crate::patch(json!({"roll": null})));
     cluster.sh(&format!(
@@ -171,7 +174,7 @@ async fn follow_the_rollout_limits(cluster: &Cluster) {
     let old = cluster.workers("shop").await;
     cluster.sh(&format!(
         "kubectl -n shop patch deployment/web -p '{patch}'
-        kubectl -n shop set image deployment/web worker=worker:in-place"
+        kubectl -n shop set image deployment/web worker=registry.example/worker:in-place"
     ));
     let is_one_stopped = async || {
         let first = cluster.report(&old[0], "idle").await;
@@ -186,7 +189,7 @@ async fn roll_out_and_back(cluster: &Cluster) {
     let busy = &until_rolled_out(cluster, "worker:1", &[]).await[..1];
     let is_granted = async || cluster.report(&busy[0], "busy").await == "continue";
     cluster.until("it has a task", is_granted).await;
-    cluster.sh("kubectl -n shop set image deployment/web worker=worker:2");
+    cluster.sh("kubectl -n shop set image deployment/web worker=registry.example/worker:2");
     let mut serving = until_rolled_out(cluster, "worker:2", busy).await;
     serving.retain(|it| !busy.contains(it));
     let serving: Vec<_> = serving.iter().map(|it| &*it.name).collect();
@@ -215,7 +218,7 @@ async fn roll_out_and_back(cluster: &Cluster) {
 async fn pause(cluster: &mut Cluster) {
     let before = cluster.workers("shop").await;
     cluster.sh("kubectl -n shop rollout pause deployment/web
-        kubectl -n shop set image deployment/web worker=worker:3");
+        kubectl -n shop set image deployment/web worker=registry.example/worker:3");
     cluster.take_operator().kill().await;
     cluster.start_operator();
     assert_eq!(until_rolled_out(cluster, "worker:1", &[]).await, before);

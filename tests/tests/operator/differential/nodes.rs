@@ -151,7 +151,8 @@ impl Nodes {
                         .and_then(|it| it.last())
                         .expect("a worker")["image"],
                 );
-                let (version, quality) = image["worker:".len()..].split_once('-').expect("a tag");
+                let (_, tag) = image.split_once(':').expect("a tag");
+                let (version, quality) = tag.split_once('-').expect("a version and a quality");
                 Pod {
                     object: object.clone(),
                     version: version.parse().expect("a version"),

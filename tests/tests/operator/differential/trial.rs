@@ -9,6 +9,7 @@ use crate::{
     kit::{Cluster, condition, fleets, items},
     restrictions::limit_secrets,
 };
+use evenkeel_tests::compliant::{self, NAME_LABEL};
 use fastrand::Rng;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
@@ -109,11 +110,11 @@ impl Trial {
     /// Returns the collection and the object of each side.
     fn objects(&self) -> [(String, Value); 3] {
         let (version, quality) = self.release();
-        let mut containers = vec![json!({"name": "worker", "image": image(version, quality)})];
+        let mut containers = vec![compliant::container("worker", &image(version, quality))];
         if self.sequence.has_sidecar {
-            containers.insert(0, json!({"name": "sidecar", "image": "sidecar:1"}));
+            containers.insert(0, compliant::container("sidecar", "sidecar:1"));
         }
-        let labels = json!({"app": "w"});
+        let labels = json!({"app": "w", NAME_LABEL: "w"});
         let template = json!({"metadata": {"labels": labels}, "spec": {"containers": containers}});
         let mut limits = json!({"maxSurge": self.sequence.max_surge, "maxUnavailable": self.sequence.max_unavailable});
         let deployment = json!({"metadata": {"name": "w"}, "spec": {
