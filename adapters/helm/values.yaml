@@ -1,6 +1,7 @@
 # The operator's image. A published chart names the image of its release. Otherwise, build it with
 # `docker build -t NAME:TAG - < evenkeel-image-VERSION.tar.gz`, or in a checkout with examples/kubernetes/Dockerfile.
 image: ""
+imagePullPolicy: ""
 imagePullSecrets: []
 
 # Every replica answers the webhook. A standby takes over within about a second after the leader stops, and within 15 seconds after
@@ -58,7 +59,12 @@ resources:
   requests: {cpu: 50m, memory: 64Mi}
   limits: {memory: 512Mi}
 
+# Labels for every object of the chart, and for the operator's pods.
+commonLabels: {}
+# Labels for the operator's pods and their Deployment.
 podLabels: {}
+# Fields of the pods' securityContext, such as runAsUser. By default, the image or the platform chooses a user other than root.
+podSecurityContext: {}
 podAnnotations: {}
 nodeSelector: {}
 priorityClassName: ""

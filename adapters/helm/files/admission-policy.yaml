@@ -4,7 +4,6 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: fleets.evenkeel.dev
-  annotations: {helm.sh/resource-policy: keep}
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -33,7 +32,6 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: fleets.evenkeel.dev
-  annotations: {helm.sh/resource-policy: keep}
 spec:
   policyName: fleets.evenkeel.dev
   validationActions: [Deny]
@@ -44,7 +42,6 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: operator-account.evenkeel.dev
-  annotations: {helm.sh/resource-policy: keep}
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -98,7 +95,6 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: operator-account.evenkeel.dev
-  annotations: {helm.sh/resource-policy: keep}
 spec:
   policyName: operator-account.evenkeel.dev
   validationActions: [Deny]
@@ -109,7 +105,6 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: operator-token.evenkeel.dev
-  annotations: {helm.sh/resource-policy: keep}
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -130,7 +125,6 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: operator-token.evenkeel.dev
-  annotations: {helm.sh/resource-policy: keep}
 spec:
   policyName: operator-token.evenkeel.dev
   validationActions: [Deny]
@@ -140,7 +134,6 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: operator-secrets.evenkeel.dev
-  annotations: {helm.sh/resource-policy: keep}
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -168,7 +161,6 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: operator-secrets.evenkeel.dev
-  annotations: {helm.sh/resource-policy: keep}
 spec:
   policyName: operator-secrets.evenkeel.dev
   validationActions: [Deny]
@@ -178,7 +170,6 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: operator-webhook.evenkeel.dev
-  annotations: {helm.sh/resource-policy: keep}
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -207,7 +198,6 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: operator-webhook.evenkeel.dev
-  annotations: {helm.sh/resource-policy: keep}
 spec:
   policyName: operator-webhook.evenkeel.dev
   validationActions: [Deny]

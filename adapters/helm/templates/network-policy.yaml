@@ -3,6 +3,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: evenkeel-operator
+  {{- include "evenkeel.labels" $ }}
   namespace: {{ .Release.Namespace | quote }}
 spec:
   podSelector:

@@ -1,9 +1,12 @@
 {{- $tls := (.Values.tls).secretName -}}
 {{- $protection := include "evenkeel.drainProtection" . -}}
+{{- $labels := dict "app.kubernetes.io/name" "evenkeel" "app.kubernetes.io/component" "operator" -}}
+{{- $labels = omit (merge $labels (.Values.podLabels | default dict) (.Values.commonLabels | default dict)) "evenkeel.dev/leader" -}}
 apiVersion: v1
 kind: Service
 metadata:
   name: evenkeel-operator
+  {{- include "evenkeel.labels" $ }}
   namespace: {{ .Release.Namespace | quote }}
 spec:
   # The leader sets the last label on its own pod.
@@ -18,6 +21,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: evenkeel-operator
+  labels: {{ toJson $labels }}
   namespace: {{ .Release.Namespace | quote }}
 spec:
   replicas: {{ get .Values "replicas" | toString | default "2" }}
@@ -28,8 +32,7 @@ spec:
     matchLabels: {app.kubernetes.io/name: evenkeel, app.kubernetes.io/component: operator}
   template:
     metadata:
-      {{- $own := dict "app.kubernetes.io/name" "evenkeel" "app.kubernetes.io/component" "operator" }}
-      labels: {{ merge $own (omit (.Values.podLabels | default dict) "evenkeel.dev/leader") | toJson }}
+      labels: {{ toJson $labels }}
       {{- with .Values.podAnnotations }}
       annotations: {{ toJson . }}
       {{- end }}
@@ -43,13 +46,15 @@ spec:
               topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: {app.kubernetes.io/name: evenkeel, app.kubernetes.io/component: operator}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        seccompProfile: {type: RuntimeDefault}
+      {{- /* The image or the platform chooses the user. OpenShift admits only the ids of the namespace's own range. */}}
+      {{- $security := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") }}
+      securityContext: {{ mergeOverwrite $security (.Values.podSecurityContext | default dict) | toJson }}
       containers:
       - name: operator
         image: {{ required "image is required: build it as values.yaml describes, push it, and pass --set image=NAME:TAG" .Values.image | quote }}
+        {{- with .Values.imagePullPolicy }}
+        imagePullPolicy: {{ . }}
+        {{- end }}
         args:
         - operator
         - --listen=[::]:7370

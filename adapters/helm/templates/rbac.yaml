@@ -3,6 +3,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: evenkeel-operator
+  {{- include "evenkeel.labels" $ }}
   namespace: {{ .Release.Namespace | quote }}
 {{- $protection := include "evenkeel.drainProtection" . }}
 {{- /* A role is its kind, its name, its rules or their file, and its namespace if that is not the release's. */}}
@@ -36,6 +37,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ index $role 0 }}
 metadata:
   name: {{ index $role 1 }}
+  {{- include "evenkeel.labels" $ }}
   {{- if eq (index $role 0) "Role" }}
   namespace: {{ $namespace | quote }}
   {{- end }}
@@ -50,6 +52,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ index $role 0 }}Binding
 metadata:
   name: {{ index $role 1 }}
+  {{- include "evenkeel.labels" $ }}
   {{- if eq (index $role 0) "Role" }}
   namespace: {{ $namespace | quote }}
   {{- end }}

@@ -91,7 +91,7 @@ def until(what, check, timeout=300):
 
 
 def install_operator(options=""):
-    sh(f"image registry.example/evenkeel:1 {EVENKEEL} -- /{EVENKEEL.name}")
+    sh(f"image registry.example/evenkeel:1 {EVENKEEL} --user 65532:65532 -- /{EVENKEEL.name}")
     sh(f"helm install evenkeel {RELEASE} {options}")
 
 
