@@ -3,7 +3,7 @@
 
 use super::config::ConnectError;
 use base64::{Engine, engine::general_purpose::STANDARD};
-use jiff::{SignedDuration, Timestamp};
+use jiff::{SignedDuration, Timestamp, fmt::temporal::Pieces};
 use kube::config::{AuthInfo, ExecConfig, ExecInteractiveMode};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -30,14 +30,34 @@ const MAX_HINT_CHARS: usize = 1000;
 #[derive(Clone)]
 pub(super) struct Credentials {
     /// The config of the plugin that returned them, used as a cache key.
-    plugin_key: Value,
-    token: Option<String>,
+    pub plugin_key: Value,
+    pub token: Option<String>,
     /// A client certificate and its key, in PEM format.
     certificate: Option<(String, String)>,
     /// When the credentials expire. If `None`, they are used until the server rejects them.
     pub expires_at: Option<Timestamp>,
     /// When the credentials should be refreshed.
     pub refresh_at: Option<Timestamp>,
+}
+
+impl Credentials {
+    /// Returns credentials without a certificate that were obtained at `now`.
+    pub(super) fn new(
+        plugin_key: Value,
+        token: Option<String>,
+        expires_at: Option<Timestamp>,
+        now: Timestamp,
+    ) -> Self {
+        let refresh_at =
+            |expires_at| expires_at - REFRESH_MARGIN.min(now.duration_until(expires_at) / 2);
+        Self {
+            plugin_key,
+            token,
+            certificate: None,
+            expires_at,
+            refresh_at: expires_at.map(refresh_at),
+        }
+    }
 }
 
 /// Adds the credentials from the user's plugin to `user`, unless it has no plugin or other
@@ -161,7 +181,7 @@ struct ExecCredential {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Status {
-    expiration_timestamp: Option<Timestamp>,
+    expiration_timestamp: Option<String>,
     token: Option<String>,
     client_certificate_data: Option<String>,
     client_key_data: Option<String>,
@@ -180,15 +200,21 @@ fn parse_output(output: &[u8], plugin_key: Value, now: Timestamp) -> Result<Cred
     if token.is_none() && certificate.is_none() {
         return Err("its output has neither a token nor a certificate and key".to_owned());
     }
-    let expires_at = status.expiration_timestamp;
+    let expiry = status.expiration_timestamp.as_deref().map(parse_expiry);
+    let expires_at = expiry.transpose()?.flatten();
     Ok(Credentials {
-        plugin_key,
-        token,
         certificate,
-        expires_at,
-        refresh_at: expires_at
-            .map(|expires_at| expires_at - REFRESH_MARGIN.min(now.duration_until(expires_at) / 2)),
+        ..Credentials::new(plugin_key, token, expires_at, now)
     })
+}
+
+/// Returns `None` for the times that mean "never": Go's zero time in the year 1, and the year 9999,
+/// whose end is beyond the range of `Timestamp`.
+fn parse_expiry(text: &str) -> Result<Option<Timestamp>, &'static str> {
+    match Pieces::parse(text).map(|pieces| pieces.date().year()) {
+        Ok(1 | 9999) => Ok(None),
+        _ => (text.parse().map(Some)).map_err(|_| "its expirationTimestamp is not a valid time"),
+    }
 }
 
 #[cfg(test)]
@@ -215,6 +241,22 @@ mod tests {
         }
         let lasting = parse_status(&json!({"token": "t"})).expect("a token");
         assert!(lasting.refresh_at.is_none() && lasting.expires_at.is_none());
+    }
+
+    #[test]
+    fn first_and_last_year_mean_no_expiry() {
+        let expiry = |text: &str| {
+            let status = json!({"token": "t", "expirationTimestamp": text});
+            parse_status(&status).map(|credentials| credentials.expires_at)
+        };
+        for text in [
+            "9999-12-31T23:59:59Z",
+            "9999-12-31T23:59:59.999999999-08:00",
+            "0001-01-01T00:00:00Z",
+        ] {
+            assert_eq!(expiry(text), Ok(None), "{text}");
+        }
+        assert!(expiry("9999-13-01T00:00:00Z").is_err());
     }
 
     #[test]

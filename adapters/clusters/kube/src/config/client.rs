@@ -1,19 +1,31 @@
 //! Builds a kube-rs client from a config.
 
-use super::error::ConnectError;
+use super::{
+    error::{ConnectError, unusable},
+    tls,
+};
 use crate::transport;
-use http::{HeaderValue, header::USER_AGENT};
+use http::{HeaderValue, Uri, header::USER_AGENT};
+use hyper::rt::{Read, Write};
+use hyper_rustls::{FixedServerNameResolver, HttpsConnector, HttpsConnectorBuilder};
 use hyper_timeout::TimeoutConnector;
 use hyper_util::{
-    client::legacy::connect::HttpConnector,
+    client::{
+        legacy::connect::{
+            Connection, HttpConnector,
+            proxy::{SocksV5, Tunnel},
+        },
+        proxy::matcher::Matcher,
+    },
     rt::{TokioExecutor, TokioTimer},
 };
 use kube::{
     Client, Config,
     client::{AuthError, Body, ConfigExt},
 };
+use rustls::pki_types::ServerName;
 use std::time::Duration;
-use tower::{BoxError, ServiceBuilder};
+use tower::{BoxError, Service, ServiceBuilder};
 
 /// How long an unused connection stays open. This is long enough for a scale-up to reuse all of its
 /// connections, and for lease renewals to keep using one.
@@ -25,62 +37,72 @@ const TCP_KEEPALIVE: Duration = Duration::from_secs(30);
 const AGENT: &str = concat!("evenkeel/", env!("CARGO_PKG_VERSION"));
 
 pub fn build_client(mut config: Config) -> Result<Client, ConnectError> {
-    // rustls needs an explicit default if a program links several crypto providers. This does
-    // nothing if one is already installed.
-    #[allow(
-        deprecated,
-        reason = "newer rustls versions prefer another provider, which kube is not built with"
-    )]
-    let _ = rustls::crypto::ring::default_provider().install_default();
     // kube panics on a token that is not a valid header value.
     let user = serde_json::to_value(&config.auth_info).unwrap_or_default();
     let token = user["token"].as_str().unwrap_or_default();
     if HeaderValue::from_bytes(token.as_bytes()).is_err() {
         let what = "the user's token contains a line break or another invalid character";
-        return Err(ConnectError::Unusable { what: what.into() });
+        return Err(unusable(what));
     }
     config
         .headers
         .push((USER_AGENT, HeaderValue::from_static(AGENT)));
-    pooled_client(config).map_err(|error| {
-        let what = match error {
-            kube::Error::Auth(AuthError::ReadTokenFile(source, path)) => {
-                format!(
-                    "cannot read the user's token from {}: {source}",
-                    path.display()
-                )
-            }
-            kube::Error::Auth(_) => return ConnectError::Credentials,
-            // This error's message includes the proxy URL, which may contain a password.
-            kube::Error::ProxyProtocolUnsupported { .. } => {
-                "the proxy protocol is not supported".into()
-            }
-            error => transport::describe_error(&error),
-        };
-        ConnectError::Unusable { what }
-    })
-}
-
-/// Builds a client like kube's default one, but with TCP keep-alive and a short idle timeout.
-///
-/// Each idle connection uses about 40 kB of buffers on both the client and the server, so they are
-/// closed soon. Their number is not limited: responses arrive in bursts, and closing connections
-/// between bursts would cost the server a TLS handshake for each of the next requests.
-fn pooled_client(mut config: Config) -> kube::Result<Client> {
-    if config.proxy_url.is_some() {
-        // Leave proxy connections to kube's default client.
-        return Client::try_from(config);
-    }
-    if config.cluster_url.scheme_str() == Some("http") {
-        // Otherwise kube reads the system's trust store, and fails if there is none.
-        config.root_cert.get_or_insert_default();
-    }
     let mut tcp = HttpConnector::new();
     tcp.enforce_http(false);
     tcp.set_nodelay(true);
     tcp.set_keepalive(Some(TCP_KEEPALIVE));
     tcp.set_keepalive_interval(Some(TCP_KEEPALIVE));
-    let mut connector = TimeoutConnector::new(config.rustls_https_connector_with_connector(tcp)?);
+    let Some(proxy) = &config.proxy_url else {
+        return pooled_client(config, tcp);
+    };
+    // The matcher separates the proxy's address from its credentials.
+    let matcher = Matcher::builder().all(proxy.to_string()).build();
+    match (proxy.scheme_str(), matcher.intercept(&config.cluster_url)) {
+        (Some("http" | "https"), Some(proxy)) => {
+            // Like kubectl, connect to an HTTPS proxy with the cluster's TLS settings.
+            let mut tunnel = Tunnel::new(proxy.uri().clone(), with_tls(&config, tcp)?);
+            if let Some(credentials) = proxy.basic_auth() {
+                tunnel = tunnel.with_auth(credentials.clone());
+            }
+            pooled_client(config, tunnel)
+        }
+        (Some("socks5"), Some(proxy)) => {
+            let mut socks = SocksV5::new(proxy.uri().clone(), tcp);
+            if let Some((user, password)) = proxy.raw_auth() {
+                socks = socks.with_auth(user.into(), password.into());
+            }
+            pooled_client(config, socks)
+        }
+        // The message omits the URL, which may contain a password.
+        _ => Err(unusable("the proxy protocol is not supported")),
+    }
+}
+
+/// Adds TLS to the connections of `connector` whose URL has the scheme `https`.
+fn with_tls<C>(config: &Config, connector: C) -> Result<HttpsConnector<C>, ConnectError> {
+    let builder = HttpsConnectorBuilder::new().with_tls_config(tls::client_config(config)?);
+    let mut builder = builder.https_or_http();
+    if let Some(name) = config.tls_server_name.clone() {
+        let name = ServerName::try_from(name)
+            .map_err(|_| unusable("the cluster's tls-server-name is not a valid host name"))?;
+        builder = builder.with_server_name_resolver(FixedServerNameResolver::new(name));
+    }
+    Ok(builder.enable_http1().wrap_connector(connector))
+}
+
+/// Builds a client like kube's default one, but with a short idle timeout.
+///
+/// Each idle connection uses about 40 kB of buffers on both the client and the server, so they are
+/// closed soon. Their number is not limited: responses arrive in bursts, and closing connections
+/// between bursts would cost the server a TLS handshake for each of the next requests.
+fn pooled_client<C>(config: Config, connector: C) -> Result<Client, ConnectError>
+where
+    C: Service<Uri> + Clone + Send + Sync + 'static,
+    C::Response: Read + Write + Connection + Send + Unpin + 'static,
+    C::Future: Send + 'static,
+    C::Error: Into<BoxError>,
+{
+    let mut connector = TimeoutConnector::new(with_tls(&config, connector)?);
     connector.set_connect_timeout(config.connect_timeout);
     let pool: hyper_util::client::legacy::Client<_, Body> =
         hyper_util::client::legacy::Client::builder(TokioExecutor::new())
@@ -89,9 +111,20 @@ fn pooled_client(mut config: Config) -> kube::Result<Client> {
             .build(connector);
     let service = ServiceBuilder::new()
         .layer(config.base_uri_layer())
-        .option_layer(config.auth_layer()?)
-        .layer(config.extra_headers_layer()?)
+        .option_layer(config.auth_layer().map_err(describe)?)
+        .layer(config.extra_headers_layer().map_err(describe)?)
         .map_err(BoxError::from)
         .service(pool);
     Ok(Client::new(service, config.default_namespace))
+}
+
+fn describe(error: kube::Error) -> ConnectError {
+    match error {
+        kube::Error::Auth(AuthError::ReadTokenFile(source, path)) => unusable(format!(
+            "cannot read the user's token from {}: {source}",
+            path.display()
+        )),
+        kube::Error::Auth(_) => ConnectError::Credentials,
+        error => unusable(transport::describe_error(&error)),
+    }
 }

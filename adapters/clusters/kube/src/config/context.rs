@@ -3,7 +3,10 @@
 //! `Config::from_custom_kubeconfig` is not used, because it fails on values of `NO_PROXY` that
 //! kubectl accepts, such as a list with a trailing comma.
 
-use super::{error::ConnectError, file};
+use super::{
+    error::{ConnectError, unusable},
+    file, tls,
+};
 use crate::proxy;
 use base64::{Engine, engine::general_purpose::STANDARD};
 use http::{Uri, uri::Scheme};
@@ -11,16 +14,16 @@ use kube::{
     Config,
     config::{AuthInfo, Cluster, ExecAuthCluster, Kubeconfig},
 };
-use rustls::pki_types::{CertificateDer, pem::PemObject};
 use std::fs;
 
 /// Builds the client config for the cluster and user of the context `name`.
 pub fn read(kubeconfig: &Kubeconfig, name: &str) -> Result<Config, ConnectError> {
     let (context, cluster) = file::find_context(kubeconfig, name)?;
-    let mut users = kubeconfig.auth_infos.iter();
-    let user = users.find(|entry| Some(&entry.name) == context.user.as_ref());
-    let user = user.and_then(|entry| entry.auth_info.clone());
-    let mut user = user.unwrap_or_default();
+    let user = context
+        .user
+        .as_ref()
+        .map(|name| file::find_user(kubeconfig, name));
+    let mut user = user.transpose()?.unwrap_or_default();
     let mut config = Config::new(server_url(cluster, &user)?);
     config.proxy_url =
         proxy::proxy_for(cluster.proxy_url.as_deref(), &config.cluster_url, |name| {
@@ -30,7 +33,7 @@ pub fn read(kubeconfig: &Kubeconfig, name: &str) -> Result<Config, ConnectError>
     config.accept_invalid_certs = cluster.insecure_skip_tls_verify == Some(true);
     config.disable_compression = cluster.disable_compression == Some(true);
     config.tls_server_name.clone_from(&cluster.tls_server_name);
-    if let Some(namespace) = context.namespace.as_ref().filter(|name| !name.is_empty()) {
+    if let Some(namespace) = &context.namespace {
         config.default_namespace.clone_from(namespace);
     }
     // Like kubectl, don't send credentials over plain HTTP unless that scheme was given explicitly.
@@ -48,13 +51,8 @@ pub fn read(kubeconfig: &Kubeconfig, name: &str) -> Result<Config, ConnectError>
     }
     // This conversion loads the certificate authority. Inline data takes precedence over a file.
     let info = ExecAuthCluster::try_from(&cluster).map_err(|error| unusable(error.to_string()))?;
-    if let Some(authority) = &info.certificate_authority_data {
-        config.root_cert = Some(certificates(authority)?);
-        // The client rereads this file every minute, as it does in a pod.
-        let is_inline = cluster.certificate_authority_data.is_some();
-        let file = cluster.certificate_authority.filter(|_| !is_inline);
-        config.root_cert_file = file.map(Into::into);
-    }
+    let authority = info.certificate_authority_data.as_deref();
+    config.root_cert = authority.map(tls::certificates);
     if let Some(plugin) = &mut user.exec {
         plugin.cluster = plugin.provide_cluster_info.then_some(info);
     }
@@ -91,15 +89,6 @@ fn server_url(cluster: &Cluster, user: &AuthInfo) -> Result<Uri, ConnectError> {
     url.filter(is_valid).ok_or_else(|| unusable(what))
 }
 
-/// Parses the PEM certificates of the cluster's certificate authority.
-fn certificates(pem: &[u8]) -> Result<Vec<Vec<u8>>, ConnectError> {
-    let parsed = CertificateDer::pem_slice_iter(pem).map(|der| der.map(|der| der.to_vec()));
-    let parsed: Option<Vec<_>> = Result::from_iter(parsed).ok();
-    let what = "the cluster's certificate authority contains no PEM certificate";
-    let parsed = parsed.filter(|all| !all.is_empty());
-    parsed.ok_or_else(|| unusable(what))
-}
-
 /// Replaces the files of the client certificate and key with their contents, so that a reload
 /// detects their rotation.
 fn load_client_certificate(user: &mut AuthInfo) -> Result<(), ConnectError> {
@@ -131,8 +120,4 @@ fn load_token_file(user: &mut AuthInfo) {
     if let Some(token) = text.as_deref().map(str::trim).filter(|it| !it.is_empty()) {
         user.token = Some(token.into());
     }
-}
-
-fn unusable(what: impl Into<String>) -> ConnectError {
-    ConnectError::Unusable { what: what.into() }
 }

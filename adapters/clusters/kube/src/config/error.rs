@@ -119,3 +119,7 @@ impl ConnectError {
         )
     }
 }
+
+pub(super) fn unusable(what: impl Into<String>) -> ConnectError {
+    ConnectError::Unusable { what: what.into() }
+}

@@ -5,11 +5,14 @@
 pub(super) mod cases;
 mod client;
 mod context;
+mod document;
 mod error;
 mod file;
+mod oidc;
 mod source;
 #[cfg(test)]
 mod tests;
+mod tls;
 
 pub use self::error::ConnectError;
 pub(super) use self::source::{in_cluster, own_namespace};
@@ -85,7 +88,14 @@ impl LoadedConfig {
         cached: Option<Credentials>,
     ) -> Result<Self, ConnectError> {
         let mut config = source.read()?;
-        let credentials = plugin::resolve_credentials(&mut config.auth_info, cached).await?;
+        let credentials = if oidc::can_refresh(&config.auth_info) {
+            // Another client of this process may be replacing the refresh token in the file.
+            let _guard = oidc::REFRESH_LOCK.lock().await;
+            config = source.read()?;
+            oidc::resolve_credentials(&mut config.auth_info, cached, &source).await?
+        } else {
+            plugin::resolve_credentials(&mut config.auth_info, cached).await?
+        };
         Ok(Self {
             config,
             source,

@@ -10,7 +10,7 @@ use std::{
 };
 
 /// Timeout for establishing a connection.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const SERVICE_ACCOUNT_DIR: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /// The parts of the process environment that determine where the cluster config is found.
@@ -96,6 +96,16 @@ impl ConfigSource {
         // kube's default retry policy also repeats POST requests.
         config.default_retry = false;
         Ok(config)
+    }
+
+    /// Returns the name of the user that was last read, and the file that defines it.
+    pub fn user_location(&self) -> Option<(&str, &Path)> {
+        let name = self.server_and_user.as_ref()?.1.as_deref()?;
+        let defines_user = |path: &&PathBuf| {
+            let kubeconfig = file::read(std::slice::from_ref(path));
+            kubeconfig.is_ok_and(|kubeconfig| file::find_user(&kubeconfig, name).is_ok())
+        };
+        Some((name, self.files.iter().find(defines_user)?))
     }
 
     fn read_files(&mut self) -> Result<Config, ConnectError> {
