@@ -11,7 +11,7 @@ master := spark/master.test_spark.Short.test_an_unchanged_program_survives_the_l
 spark := spark/allocator.test_policies spark/allocator.test_differential spark/allocator.test_memory \
   spark/allocator.test_guards.Allocator spark_unit $(master)
 operator := suite/operator suite/operator.differential suite/manifests
-kubernetes := $(addprefix suite/,rules_on_kube end_to_end conformance_kube fidelity deployment kube_server control_plane authority tools)
+kubernetes := $(addprefix suite/,rules_on_kube end_to_end obstacles conformance_kube fidelity deployment kube_server control_plane authority tools)
 rust := tests $(operator) $(kubernetes) suite/dependencies
 longest := spark/allocator.test_policies tests suite/operator suite/end_to_end suite/rules_on_kube python suite/conformance_kube
 # These compare random sequences with a Deployment and the API server, or start many JVMs. They run with their area, and each night.

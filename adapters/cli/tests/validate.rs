@@ -1,5 +1,5 @@
 //! `evenkeel validate` submits a fleet file's pods to the cluster as dry runs. A mock server acts
-//! as the cluster.
+//! as the cluster. The suite `obstacles` tests permissions and quotas on a real one.
 
 use crate::{
     kit::{assert_can_finish_within, assert_contains},
@@ -21,7 +21,7 @@ type Responder = fn(&Value) -> (u16, String, &'static str);
 
 struct Server {
     address: SocketAddr,
-    /// The request lines of all requests received.
+    /// The request lines of the creates of pods and claims.
     requests: Arc<Mutex<Vec<String>>>,
 }
 
@@ -30,8 +30,17 @@ impl Server {
         let requests = Arc::new(Mutex::new(Vec::new()));
         let recorded = requests.clone();
         let address = serve(move |first, body| {
+            let pod: Value = serde_json::from_slice(body).unwrap_or_default();
+            if !matches!(pod["kind"].as_str(), Some("Pod" | "PersistentVolumeClaim")) {
+                assert!(
+                    !first.starts_with("POST")
+                        || first.contains("dryRun=All")
+                        || first.contains("reviews")
+                );
+                let other = json!({"gitVersion": "v1.34.3", "status": {"allowed": true}});
+                return (200, String::new(), other.to_string());
+            }
             recorded.lock().expect("no panic").push(first.to_owned());
-            let pod: Value = serde_json::from_slice(body).expect("a pod");
             let (code, message, warning) = respond(&pod);
             let body = if code == 201 {
                 pod
@@ -154,8 +163,8 @@ fn other_rejections_and_warnings_quote_the_server() {
         ["full", "hook", "dry", "old", "loose"].map(|image| format!("{image}: {{image: {image}}}"));
     let stderr = validate(&fleet_dir(&groups.join(", "), &server), KUBECONFIG);
     for line in [
-        "warning: group full: the API server rejects the pods: exceeded quota: few",
-        "warning: group hook: the API server rejects the pods: admission webhook \"w\" denied the request: no",
+        "warning: group full: the API server rejects the pods: exceeded quota: few; raise that quota",
+        "warning: group hook: the API server rejects the pods: admission webhook \"w\" denied the request: no; change the group accordingly",
         "warning: group old: the API server warns about the pods: spec.x is deprecated",
     ] {
         assert!(stderr.lines().any(|printed| printed == line), "{stderr}");
@@ -193,10 +202,13 @@ fn file_is_validated_without_a_cluster() {
 
 #[test]
 fn unresponsive_cluster_times_out() {
-    let silent = Server::start(|_| {
-        thread::sleep(Duration::from_secs(60));
-        (201, String::new(), "")
-    });
+    let silent = Server {
+        address: serve(|_, _| {
+            thread::sleep(Duration::from_secs(60));
+            Default::default()
+        }),
+        requests: Arc::default(),
+    };
     let dir = fleet_dir("a: {image: i}, b: {image: i}", &silent);
     assert_can_finish_within(Duration::from_secs(10), || {
         let stderr = validate(&dir, KUBECONFIG);
@@ -219,7 +231,7 @@ fn claims_are_validated_with_their_labels() {
                   b: {image: i, claims: {size: 1Gi, labels: {team: data}}}, c: {image: i}";
     assert_eq!(
         validate(&fleet_dir(groups, &server), KUBECONFIG),
-        "warning: group a: the API server rejects the claims: the label team is required\n"
+        "warning: group a: the API server rejects the claims: the label team is required; change the group accordingly\n"
     );
     let requests = server.requests();
     let path = "POST /api/v1/namespaces/engines/persistentvolumeclaims?";

@@ -406,6 +406,11 @@ impl Child {
             .expect("failed to signal the child");
     }
 
+    /// Returns whether the process has exited.
+    pub fn has_exited(&mut self) -> bool {
+        matches!(self.child.try_wait(), Ok(Some(_)))
+    }
+
     /// Sends SIGKILL and waits for the process to exit.
     pub async fn kill(&mut self) {
         self.child.kill().await.expect("failed to kill the child");
