@@ -15,9 +15,12 @@ class RefusedError(Exception):
 
 
 class Api:
-    def __init__(self, host: str, port: int, authority: Path) -> None:
+    def __init__(self, host: str, port: int, certificate: Path) -> None:
         self.host, self.port = host, port
-        self.tls = ssl.create_default_context(cafile=authority)
+        # Trust the server's own certificate, whoever has signed it.
+        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        self.tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+        self.tls.load_verify_locations(certificate)
 
     def create(self, path: str, manifest: Object | str) -> Object:
         """Creates an object, which may be given as YAML text."""

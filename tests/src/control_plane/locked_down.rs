@@ -14,7 +14,6 @@ impl ControlPlane {
             &program.to_string_lossy(),
             "--host=127.0.0.1",
             &format!("--port={}", self.port),
-            "--authority=ca.crt",
             "--certificate=server.crt",
             "--key=server.key",
             "--ready-file=locked-down",

@@ -21,7 +21,7 @@ fn fleet_file(fleet: &Fleet, prefix: &str) -> PathBuf {
     let labels = json!({"spark-exec-id": PLACEHOLDER, "app.kubernetes.io/managed-by": "Helm", NAME_LABEL: "spark"});
     let group = json!({
         "target": 2, "number_placeholder": PLACEHOLDER, "inject_env": false,
-        "claims": {"size": "1Gi", "storage_class": CLASS, "wait": true, "volume": "spill",
+        "claims": {"size": "1Gi", "storage_class": CLASS, "wait": true, "volume": "spill", "fs_group": 1000,
             "access_mode": "ReadWriteOncePod", "labels": {"app": "a"}, "annotations": {"note": "n"}},
         "template": {"metadata": {"labels": labels}, "spec": {
             "hostname": format!("{prefix}{PLACEHOLDER}"), "containers": [container],
