@@ -1,6 +1,7 @@
 #!/bin/bash
 # Starts a driver or an executor from its arguments and environment variables, like the entry point of Spark's images. Runs other
-# commands unchanged.
+# commands unchanged. Like that entry point, it gives an unknown user id a name, without which Hadoop fails.
+grep -q "^[^:]*:x:$UID:" /etc/passwd || echo "$UID:x:$UID:0:anonymous uid:$SPARK_HOME:/bin/false" >>/etc/passwd
 case ${1-} in
   driver) exec "$SPARK_HOME/bin/spark-submit" --deploy-mode client --conf "spark.driver.bindAddress=$SPARK_DRIVER_BIND_ADDRESS" "${@:2}" ;;
   executor) ;;

@@ -19,6 +19,7 @@ install -m 644 "${EVENKEEL_JAR:-$here/../../target/evenkeel-spark.jar}" "$root/o
 [[ -z ${EVENKEEL_BIN-} ]] || install "$EVENKEEL_BIN" "$root/usr/local/bin/evenkeel"
 install "$here/entrypoint.sh" "$root/opt"
 echo spark:x:185:185:spark:/nonexistent:/bin/bash > "$root/etc/passwd" # Java looks up the user's name here
+chmod g+w "$root/etc/passwd" # see entrypoint.sh
 cp -rL "$java"/{bin,conf,lib} "$root/opt/java" 2>/dev/null || true # Debian has dangling links to files that are not needed
 rm -f "$root"/opt/java/lib/src.zip
 cp /usr/bin/python3 "$root/usr/bin"

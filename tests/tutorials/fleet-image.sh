@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Builds the worker image and the Redis image of docs/workers/tutorial-fleet.md from this machine's programs, because the test node has
-# neither Docker nor a registry. Runs inside tests/node/up.sh, in the directory that contains the tutorial's tasks.py.
+# Builds the workers' image of docs/workers/tutorial-fleet.md from this machine's programs, because the test node has neither Docker nor a
+# registry. Runs inside tests/node/up.sh, in the directory that contains the tutorial's tasks.py.
 # `redis-server`, `redis-cli` and a `python3` that has celery[redis] must be on the PATH: see prepare_chart_tests in .ci/lib/chart.sh.
 set -euo pipefail
 
-scratch=$(mktemp -d)
-trap 'rm -rf "$scratch"' EXIT
+root=$(mktemp -d)
+trap 'rm -rf "$root"' EXIT
 
 # copy_libraries ROOT FILE...: copies the shared libraries of the files to the same paths under ROOT.
 copy_libraries() {
@@ -18,7 +18,6 @@ copy_libraries() {
 
 python_path() { python3 -c "import sysconfig; print(sysconfig.get_path('$1'))"; }
 
-root=$scratch/worker
 python=$(realpath "$(command -v python3)")
 stdlib=$(python_path stdlib)
 mkdir -p "$root"/{app,etc,packages,usr/bin} "$root$stdlib"
@@ -34,16 +33,12 @@ printf '#!/bin/sh\nexec python -m celery "$@"\n' >"$root/usr/bin/celery"
 chmod +x "$root/usr/bin/celery"
 echo 'nobody:x:65534:65534::/:/bin/sh' >"$root/etc/passwd"
 echo 'nogroup:x:65534:' >"$root/etc/group"
-image registry.example/tasks:1 "$root" --user 65534:65534 --workdir /app --env PYTHONPATH=/packages
 
 # The programs stay at their paths, because they may find their libraries relative to themselves.
-root=$scratch/redis
-mkdir -p "$root/usr/bin"
 for name in redis-server redis-cli; do
   program=$(realpath "$(command -v $name)")
   install -D "$program" "$root$program"
   [ -e "$root/usr/bin/$name" ] || ln -s "$program" "$root/usr/bin/$name"
   copy_libraries "$root" "$program"
 done
-# The official image also turns off the protected mode.
-image docker.io/library/redis:8 "$root" -- redis-server --protected-mode no
+image registry.example/tasks:1 "$root" --user 65534:65534 --workdir /app --env PYTHONPATH=/packages
