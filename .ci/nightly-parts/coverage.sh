@@ -4,4 +4,4 @@ source .ci/lib/common.sh
 
 install_packages promtool=prometheus faketime
 sh tests/control-plane/build.sh "$PWD/target/control-plane"
-.ci/coverage conformance_kube deployment end_to_end kube_server operator rules_on_kube
+.ci/coverage conformance_kube deployment end_to_end kube_server obstacles operator rules_on_kube

@@ -4,7 +4,7 @@
 source .ci/lib/common.sh
 
 versions=(v1.38.0-rc.0 v1.37.2 v1.36.3 v1.35.4)
-suites=(chaos node end_to_end rules_on_kube fidelity conformance_kube kube_server operator operator.differential deployment control_plane)
+suites=(chaos node end_to_end obstacles rules_on_kube fidelity conformance_kube kube_server operator operator.differential deployment control_plane)
 
 # test_version VERSION
 test_version() {

@@ -5,6 +5,7 @@ cargo build --workspace --bins && pytest adapters/python/tests/on_api_server.py
 
 from __future__ import annotations
 
+import json
 import os
 import subprocess
 from collections.abc import Callable, Iterator
@@ -13,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from conftest import until
-from dask_evenkeel import EvenkeelCluster
+from dask_evenkeel import EvenkeelCluster, WorkersFailed
 
 CONTROL_PLANE = os.environ.get("EVENKEEL_CONTROL_PLANE") or Path(__file__).parents[3] / "target/debug/control-plane"
 
@@ -43,3 +44,16 @@ def test_second_cluster_of_the_same_name_says_why_it_waits(
     assert warning in caplog.messages
     second.close()
     assert [executor["id"] for executor in first.sync(first._fleet.executors)] == ["1-1"]
+
+
+def test_failed_start_lists_all_missing_permissions(
+    make_cluster: Callable[..., EvenkeelCluster], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    config = json.loads(Path(os.environ["KUBECONFIG"]).read_text())
+    config["users"][0]["user"]["as"] = "newcomer"
+    (tmp_path / "kubeconfig").write_text(json.dumps(config))
+    monkeypatch.setenv("KUBECONFIG", str(tmp_path / "kubeconfig"))
+    with pytest.raises(WorkersFailed) as failure:
+        make_cluster(1, image="dask:1", host="127.0.0.1").wait_for_workers(1, timeout=30)
+    for part in ["list, watch on pods", "create on jobs.batch", "create on secrets", "kind: Role"]:
+        assert part in str(failure.value)

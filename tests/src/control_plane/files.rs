@@ -20,6 +20,7 @@ rules:
   resources:
   - {group: '', resources: [pods, pods/*, persistentvolumeclaims]}
   - {group: coordination.k8s.io, resources: [leases]}
+- {level: Metadata, users: [nobody-much]}
 - level: None
 ";
 

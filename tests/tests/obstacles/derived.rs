@@ -4,7 +4,7 @@ use crate::{TIMEOUT, kit};
 use evenkeel::{GroupSpec, PodTemplate, Shutdown};
 use evenkeel_tests::{
     compliant,
-    end_to_end::{TestEnv, wait_until},
+    end_to_end::{TestEnv, permissions, wait_until},
 };
 use serde_json::json;
 use std::sync::Arc;
@@ -46,7 +46,10 @@ pub async fn one_rejected_group_blocks_no_other(env: &mut TestEnv) {
 
 pub async fn first_group_arrives_late(env: &mut TestEnv) {
     let fleet = env.fleet("late").await;
-    let cluster = Arc::new(fleet.cluster(env.kubeconfig()).await);
+    // The audit log has all of this user's requests.
+    let rules = permissions().as_array().expect("rules").clone();
+    let kubeconfig = kit::grant(env, &fleet, rules).await;
+    let cluster = Arc::new(fleet.cluster(&kubeconfig).await);
     let mut running = evenkeel::Fleet::builder("late")
         .start(cluster)
         .expect("started");

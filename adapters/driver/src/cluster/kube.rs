@@ -208,6 +208,10 @@ impl<'a> Startup<'a> {
         let timed_out = |_| Error::Unreachable("timed out reading the executors' owner".to_owned());
         let owner = match owner.map_err(timed_out)? {
             Ok(owner) => owner,
+            // Such a caller quotes the error, and starts its executors in another way.
+            Err(error) if self.options.check_permissions => {
+                return Err(Error::Invalid(error.to_string()));
+            }
             Err(error) => {
                 let report = self.obstacles(&cluster).await;
                 let report = report.map(|report| format!("\n{report}"));
