@@ -126,8 +126,8 @@ fn restricted_namespace_warning_suggests_the_right_key() {
     assert!(as_root.contains("instead of `run_as_root`"), "{stderr}");
     assert!(as_root.contains("runAsNonRoot != true"), "{stderr}");
     let requests = server.requests();
-    // Groups a and b are also tried in their restricted form.
-    assert_eq!(requests.len(), 6, "{requests:?}");
+    // Groups a and b share a template, which is also tried in its restricted form.
+    assert_eq!(requests.len(), 4, "{requests:?}");
     for line in requests {
         let path = "POST /api/v1/namespaces/engines/pods?";
         assert!(
