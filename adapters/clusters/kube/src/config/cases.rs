@@ -75,10 +75,16 @@ impl Case {
         write("tok", "TOKEN\n");
         let authority = dir.join("with space/ca é.crt");
         fs::write(authority, placeholders.authority).expect("file is written");
+        // The sections are not a certificate, not base64, and not terminated.
+        let (begin, end) = ("-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----");
+        let malformed = format!("{begin}\nAAAA\n{end}\n{begin}\n%\n{end}\n{begin}\nAAAA\n");
+        write("malformed.crt", &malformed);
+        let bundle = [&malformed, placeholders.authority, &malformed].concat();
+        fs::write(dir.join("bundle.crt"), bundle).expect("file is written");
         let plugin_script = |version: &str| {
             let api = format!("client.authentication.k8s.io/{version}");
             format!(
-                r#"echo '{{"apiVersion": "{api}", "kind": "ExecCredential", "status": {{"token": "TOKEN"}}}}'"#
+                r#"echo '{{"apiVersion": "{api}", "kind": "ExecCredential", "status": {{"token": "TOKEN", "expirationTimestamp": '"${{EXPIRY:-null}}"'}}}}'"#
             )
         };
         let cluster_info_script = r#"case "$KUBERNETES_EXEC_INFO" in *'"server":"SERVER"'*) exec FOLDER/bin/plug;; esac; exit 1"#;

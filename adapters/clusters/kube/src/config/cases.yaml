@@ -7,7 +7,9 @@
 #   TOKEN    of the user `admin`; OTHER of the user `other`
 #   DATA     the server's CA certificate, as base64; WRAPPED with line breaks, for text in double quotes
 # The directory also contains `tok` with TOKEN, the CA certificate as `with space/ca é.crt`, and exec plugins in `bin`: `plug` and
-# `plug-beta` return TOKEN in the two API versions, and `asks` returns it only if it is given SERVER as cluster info.
+# `plug-beta` return TOKEN in the two API versions, and `asks` returns it only if it is given SERVER as cluster info. Their token
+# expires at $EXPIRY. `malformed.crt` has only malformed certificates, and `bundle.crt` has the CA certificate among those.
+# The tests in `tls` and `oidc` cover the kubeconfigs that need another server.
 #
 # A result is the namespace of the request, followed by `as other` if it was sent as the user `other`. `http` means a plain-text
 # request, which no API server accepts. `no` means an error.
@@ -34,10 +36,14 @@ cases:
 - {case: unknown fields, cluster: "server: 'SERVER', insecure-skip-tls-verify: true, colour: red", user: "token: TOKEN, shoe: 1", more: "other: [1]", kubectl: default}
 - {case: preferences and extensions, more: "preferences: {colors: true}\nextensions: [{name: x, extension: {a: 1}}]", kubectl: default}
 - {case: an anchor, user: "token: &t TOKEN", more: "x: *t", kubectl: default}
-- {case: a duplicate key, user: "token: wrong, token: TOKEN", kubectl: default, evenkeel: "no"}
+- {case: a duplicate key, user: "token: wrong, token: TOKEN", kubectl: default}
 - {case: a numeric namespace is read as a string, context: "namespace: 2024", kubectl: "no", evenkeel: "2024"}
+- {case: a namespace that YAML 1.1 reads as a boolean, context: "namespace: off", kubectl: "no", evenkeel: "off"}
+- {case: a namespace with leading zeros, context: "namespace: 007", kubectl: "no", evenkeel: "007"}
+- {case: a YAML 1.1 boolean, cluster: "server: 'SERVER', insecure-skip-tls-verify: yes", kubectl: default}
+- {case: a merge key, user: "<<: {token: OTHER, username: null}, token: TOKEN", kubectl: default}
 - {case: a number in quotes, context: 'namespace: "2024"', kubectl: "2024"}
-- {case: unused contexts without a cluster, files: {k: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}]\nusers: [{name: u, user: {token: TOKEN}}]\ncontexts: [{name: b, context: {user: u}}, {name: a, context: {cluster: c, user: u}}, {name: d}]"}, kubectl: default, evenkeel: "no"}
+- {case: unused contexts without a cluster, files: {k: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}]\nusers: [{name: u, user: {token: TOKEN}}]\ncontexts: [{name: b, context: {user: u}}, {name: a, context: {cluster: c, user: u}}, {name: d}]"}, kubectl: default}
 - {case: "duplicate context names: Evenkeel uses the first", files: {k: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}]\nusers: [{name: u, user: {token: TOKEN}}]\ncontexts: [{name: a, context: {cluster: c, user: u}}, {name: a, context: {cluster: d, user: u}}]"}, kubectl: "no", evenkeel: default}
 - {case: invalid YAML, files: {k: "clusters: ["}, kubectl: "no"}
 
@@ -45,6 +51,10 @@ cases:
 - {case: an empty namespace, context: 'namespace: ""', kubectl: default}
 - {case: empty strings, cluster: "server: 'SERVER', insecure-skip-tls-verify: true, proxy-url: '', tls-server-name: '', certificate-authority: '', certificate-authority-data: ''", user: "token: TOKEN, tokenFile: '', client-certificate: '', client-key-data: '', username: '', password: '', as: ''", kubectl: default}
 - {case: nulls, cluster: "server: 'SERVER', insecure-skip-tls-verify: true, certificate-authority: null, extensions: null", user: "token: TOKEN, username: null, exec: null, auth-provider: null", context: "namespace: null", kubectl: default}
+- {case: an unused auth provider without a config, files: {k: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}]\nusers: [{name: u, user: {token: TOKEN}}, {name: gke, user: {auth-provider: {name: gcp, config: null}}}]\ncontexts: [{name: a, context: {cluster: c, user: u}}]"}, kubectl: default}
+- {case: nulls in unused entries, files: {k: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}, {name: d, cluster: null}]\nusers: [{name: u, user: {token: TOKEN}}, {name: v, user: {auth-provider: {name: null, config: {a: null}}, as-groups: [null], as-user-extra: {a: null}}}, {name: w, user: {exec: {env: [null], interactiveMode: ''}}}]\ncontexts: [{name: a, context: {cluster: c, user: u}}, {name: b, context: {cluster: null, user: null}}]"}, kubectl: default}
+- {case: null entries and names, files: {k: "current-context: a\nclusters: [{name: c, cluster: {server: 'SERVER', insecure-skip-tls-verify: true}}, null]\nusers: [{name: u, user: {token: TOKEN}}, {name: null, user: {}}]\ncontexts: [{name: a, context: {cluster: c, user: u}}, {context: {}}]"}, kubectl: default}
+- {case: extensions without content, more: "preferences: null\nextensions: [{name: x, extension: null}, {name: z}]", kubectl: default}
 
 # Servers.
 - {case: a trailing slash, cluster: "server: 'SERVER/', insecure-skip-tls-verify: true", kubectl: default}
@@ -63,6 +73,8 @@ cases:
 - {case: "a CA as data, surrounded by spaces", cluster: "server: 'SERVER', certificate-authority-data: ' DATA '", kubectl: "no", evenkeel: default}
 - {case: a CA that is not valid base64, cluster: "server: 'SERVER', certificate-authority-data: '%'", kubectl: "no"}
 - {case: a CA that is not a certificate, cluster: "server: 'SERVER', certificate-authority-data: aGVsbG8K", kubectl: "no"}
+- {case: a CA among malformed certificates, cluster: "server: 'SERVER', certificate-authority: bundle.crt", kubectl: default}
+- {case: only malformed certificates, cluster: "server: 'SERVER', certificate-authority: malformed.crt", kubectl: "no"}
 - {case: a CA that does not exist, cluster: "server: 'SERVER', certificate-authority: gone.crt", kubectl: "no"}
 - {case: "a CA together with insecure-skip-tls-verify", cluster: "server: 'SERVER', insecure-skip-tls-verify: true, certificate-authority-data: DATA", kubectl: "no", evenkeel: default}
 - {case: "a CA as data, and in a file", cluster: "server: 'SERVER', certificate-authority-data: DATA, certificate-authority: tok", kubectl: "no", evenkeel: default}
@@ -73,8 +85,10 @@ cases:
 - {case: a token file takes precedence, user: "tokenFile: tok, token: OTHER", kubectl: default}
 - {case: a token in a file that does not exist, user: "tokenFile: gone", kubectl: "no"}
 - {case: a token and a missing token file, user: "tokenFile: gone, token: OTHER", kubectl: default as other}
+- {case: an OIDC token that is not a JWT, user: "auth-provider: {name: oidc, config: {id-token: TOKEN, refresh-token: r}}", kubectl: "no", evenkeel: default}
 - {case: a key without a certificate, user: "token: TOKEN, client-key-data: aGVsbG8K", kubectl: default}
 - {case: a certificate without a key, user: "token: TOKEN, client-certificate-data: aGVsbG8K", kubectl: "no"}
+- {case: a user that is not defined, context: "user: gone", kubectl: "no"}
 
 # Plugins.
 - {case: a plugin with a relative path, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: ./bin/plug}", kubectl: default}
@@ -83,6 +97,11 @@ cases:
 - {case: an older plugin without interactiveMode, user: "exec: {apiVersion: client.authentication.k8s.io/v1beta1, command: ./bin/plug-beta}", kubectl: default}
 - {case: a plugin without interactiveMode, user: "exec: {apiVersion: client.authentication.k8s.io/v1, command: ./bin/plug}", kubectl: "no", evenkeel: default}
 - {case: a plugin with nulls, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: IfAvailable, command: ./bin/plug, args: null, env: null, provideClusterInfo: false}", kubectl: default}
+- {case: an older plugin with an empty interactiveMode, user: "exec: {apiVersion: client.authentication.k8s.io/v1beta1, interactiveMode: '', command: ./bin/plug-beta}", kubectl: default}
+- {case: a null provideClusterInfo, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: ./bin/plug, provideClusterInfo: null}", kubectl: default}
+- {case: null arguments and variables are empty, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: sh, args: [-c, 'test $#$1${A-x}${B-x}${C-x} = 1 && FOLDER/bin/plug', sh, null], env: [{name: A, value: null}, {name: B}, {name: C, value: ''}]}", kubectl: default}
+- {case: a token that expires at the end of the year 9999, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: ./bin/plug, env: [{name: EXPIRY, value: '\"9999-12-31T23:59:59Z\"'}]}", kubectl: default}
+- {case: a token with an invalid expiry, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: ./bin/plug, env: [{name: EXPIRY, value: '\"soon\"'}]}", kubectl: "no"}
 - {case: a plugin that is given cluster info, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: ./bin/asks, provideClusterInfo: true}", kubectl: default}
 - {case: a plugin that is not given cluster info, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: ./bin/asks}", kubectl: "no"}
 - {case: a plugin that does not exist, user: "exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: no-such-cloud, installHint: Get it}", kubectl: "no"}

@@ -128,3 +128,92 @@ fn describe(error: kube::Error) -> ConnectError {
         error => unusable(transport::describe_error(&error)),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::config::test_server::{cluster, get, read_request, self_signed, serve};
+    use serde_json::json;
+    use std::io;
+    use tokio::{
+        io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, copy_bidirectional},
+        net::{TcpListener, TcpStream},
+    };
+    use tokio_rustls::TlsAcceptor;
+
+    /// Acts as a proxy that requires the credentials `me:p@ss`, and forwards only to `server`.
+    async fn forward(
+        mut client: impl AsyncRead + AsyncWrite + Unpin,
+        scheme: &str,
+        server: &str,
+    ) -> io::Result<()> {
+        if scheme == "socks5" {
+            let port = server
+                .rsplit(':')
+                .next()
+                .and_then(|it| it.parse::<u16>().ok());
+            let connect = [
+                &[5, 1, 0, 1, 127, 0, 0, 1],
+                &port.expect("a port").to_be_bytes()[..],
+            ]
+            .concat();
+            for (expected, response) in [
+                (&[5, 1, 2][..], &[5, 2][..]),
+                (b"\x01\x02me\x04p@ss", &[1, 0]),
+                (&connect, &[5, 0, 0, 1, 0, 0, 0, 0, 0, 0]),
+            ] {
+                let mut request = vec![0; expected.len()];
+                client.read_exact(&mut request).await?;
+                assert_eq!(request, expected);
+                client.write_all(response).await?;
+            }
+        } else {
+            let request = read_request(&mut client).await?;
+            assert!(
+                request.starts_with(&format!("CONNECT {server} ")),
+                "{request}"
+            );
+            assert!(request.contains("Basic bWU6cEBzcw=="), "{request}");
+            client.write_all(b"HTTP/1.1 200 OK\r\n\r\n").await?;
+        }
+        let _ = copy_bidirectional(&mut client, &mut TcpStream::connect(server).await?).await;
+        Ok(())
+    }
+
+    #[tokio::test]
+    async fn proxies_get_their_credentials_and_use_the_same_tls_settings() {
+        let (tls, authority) = self_signed();
+        let url = serve(tls.clone(), |_| (200, "ok".into())).await;
+        // kube's own TLS settings refuse this bundle.
+        let bundle =
+            format!("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n{authority}");
+        let (mut cluster, user) = (cluster(&url, &bundle), json!({}));
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let address = listener.local_addr().expect("an address");
+        let (server, acceptor) = (
+            &url["https://".len()..],
+            TlsAcceptor::from(std::sync::Arc::new(tls)),
+        );
+        for scheme in ["http", "https", "socks5"] {
+            cluster["proxy-url"] = format!("{scheme}://me:p%40ss@{address}").into();
+            let proxy = async {
+                let (client, _) = listener.accept().await?;
+                match scheme {
+                    "https" => forward(acceptor.accept(client).await?, scheme, server).await,
+                    _ => forward(client, scheme, server).await,
+                }
+            };
+            let proxy = tokio::time::timeout(std::time::Duration::from_secs(30), proxy);
+            let (response, forwarded) = tokio::join!(get(&cluster, &user), proxy);
+            assert_eq!(response, Ok("ok".into()), "{scheme}");
+            forwarded
+                .expect("the proxy is used")
+                .expect("the proxy forwards");
+        }
+        cluster["proxy-url"] = format!("socks4://me:very-secret@{address}").into();
+        let message = get(&cluster, &user).await.expect_err("unsupported");
+        assert!(
+            message.contains("proxy protocol") && !message.contains("secret"),
+            "{message}"
+        );
+    }
+}

@@ -11,6 +11,8 @@ mod file;
 mod oidc;
 mod source;
 #[cfg(test)]
+mod test_server;
+#[cfg(test)]
 mod tests;
 mod tls;
 

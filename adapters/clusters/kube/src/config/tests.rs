@@ -81,6 +81,8 @@ contexts:
 - {name: one, context: {cluster: here, user: me, namespace: work}}
 - {name: two, context: {cluster: here, user: me}}
 - {name: lost, context: {cluster: nowhere, user: me}}
+- {name: orphan, context: {cluster: here, user: gone}}
+- {name: anonymous, context: {cluster: here, user: ''}}
 ";
 
 fn env_outside_cluster(kubeconfig: Option<&Path>, home: &Path) -> Environment {
@@ -138,6 +140,11 @@ fn errors_name_the_cause_without_leaking_secrets() {
     );
     let error = read(&with("lost"), &env).expect_err("missing");
     assert!(matches!(error, ConnectError::Unusable { .. }), "{error}");
+    let error = read(&with("orphan"), &env)
+        .expect_err("missing")
+        .to_string();
+    assert!(error.contains(r#"user "gone" is not defined"#), "{error}");
+    assert!(read(&with("anonymous"), &env).is_ok());
 
     let empty_env = env_outside_cluster(None, dir.path());
     let error = read(&KubeOptions::default(), &empty_env).expect_err("none");
@@ -163,14 +170,14 @@ fn errors_name_the_cause_without_leaking_secrets() {
 }
 
 #[test]
-fn invalid_files_are_reported_with_line_and_cause() {
+fn invalid_files_are_reported_with_the_location() {
     let (dir, path) = temp_kubeconfig(FILE);
     let env = env_outside_cluster(Some(&path), dir.path());
-    let duplicate = FILE.replace("token: very-secret", "token: very-secret, token: b");
-    let incomplete = FILE.replace("cluster: nowhere, ", "");
+    let malformed = FILE.replace("token: very-secret", "token: 'very-secret' b");
+    let mistyped = FILE.replace("token: very-secret", "exec: {interactiveMode: very-secret}");
     for (bytes, expected) in [
-        (duplicate.as_bytes(), "(line 8): duplicate key"),
-        (incomplete.as_bytes(), "(line 12): missing key cluster"),
+        (malformed.as_bytes(), "(line 8)"),
+        (mistyped.as_bytes(), "at users[0].user.exec.interactiveMode"),
         (b"kind: Config\n# gr\xfcn\n", "line 2: invalid byte"),
         (b"\xff\xfea\0b", "line 1: invalid byte"),
     ] {

@@ -5,6 +5,8 @@
 
 mod issuer;
 mod save;
+#[cfg(test)]
+mod tests;
 
 use super::{error::ConnectError, source::ConfigSource};
 use crate::plugin::{Credentials, PLUGIN_TIMEOUT};

@@ -19,7 +19,8 @@ pub fn tokens(
     // kubectl creates the same file while it writes.
     let mut lock = path.as_os_str().to_owned();
     lock.push(".lock");
-    File::create_new(&lock)?;
+    File::create_new(&lock)
+        .map_err(|error| io::Error::other(format!("cannot create {}: {error}", lock.display())))?;
     let result = fs::read_to_string(path).and_then(|text| {
         let text = replace(&text, user, REFRESH_TOKEN, refresh_token)
             .ok_or_else(|| io::Error::other("the token cannot be replaced in the file's text"))?;

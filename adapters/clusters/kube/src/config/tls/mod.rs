@@ -3,6 +3,8 @@
 
 mod identity;
 mod p521;
+#[cfg(test)]
+mod tests;
 mod verifier;
 
 use super::error::{ConnectError, unusable};
