@@ -60,7 +60,9 @@ def test_upgrade_keeps_the_edits_of_the_operator_and_survives_those_of_the_platf
     sh(TOOLS[tool].format(arguments(namespace, tmp_path if first == "released" else CHART)))
     configuration = f"validatingwebhookconfiguration evenkeel-operator-{namespace}"
     client = {"caBundle": "Y2E=", "service": {"path": "/secret"}}
-    edit_webhooks(configuration, "evenkeel", {"clientConfig": client, "matchConditions": [{"name": "fleets", "expression": "true"}]})
+    edit_webhooks(
+        configuration, "evenkeel", {"clientConfig": client, "matchConditions": [{"name": "fleets", "expression": "true"}]}
+    )
 
     for tag in [2, 3]:
         # This platform ignores the annotation that exempts the configuration on AKS.
@@ -102,7 +104,9 @@ def test_values_satisfy_policies_on_images_labels_probes_and_limits(namespace):
     policy = {"matchConstraints": scope, "validations": [{"expression": it} for it in checks]}
     apply(
         manifest(version, "ValidatingAdmissionPolicy", namespace, spec=policy),
-        manifest(version, "ValidatingAdmissionPolicyBinding", namespace, spec={"policyName": namespace, "validationActions": ["Deny"]}),
+        manifest(
+            version, "ValidatingAdmissionPolicyBinding", namespace, spec={"policyName": namespace, "validationActions": ["Deny"]}
+        ),
     )
     dry_run = f"helm template evenkeel {arguments(namespace)} | kubectl apply --dry-run=server -f - 2>&1 || true"
     until("the policy denies the defaults", lambda: "denied request" in sh(dry_run), timeout=30)
