@@ -153,7 +153,7 @@ pub async fn profile_grants_only_the_documented_role(env: &mut TestEnv) {
     for (namespace, verb, resource, is_allowed) in [
         (namespace, "create", "secrets", true),
         (namespace, "get", "secrets", false),
-        (namespace, "list", "resourcequotas", false),
+        (namespace, "list", "configmaps", false),
         (namespace, "get", "namespaces", false),
         ("default", "create", "pods", false),
         ("", "list", "pods", false),
