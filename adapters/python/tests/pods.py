@@ -1,8 +1,8 @@
-"""Tests workers as pods on a real node, with the client program in a pod too.
+"""Tests workers as pods on a real, locked-down node, with the client program in a pod too.
 
 Run it in a checkout that meets the requirements in tests/node/README.md:
 
-tests/node/up.sh pytest adapters/python/tests/pods.py
+tests/node/up.sh --locked-down pytest adapters/python/tests/pods.py
 """
 
 from __future__ import annotations
@@ -25,6 +25,19 @@ IMAGE = "registry.example/dask:1"
 #: The notebook's RBAC rules. `NAMESPACE` is the namespace that this example uses.
 RBAC_MANIFEST = Path(__file__).parents[3] / "examples/kubernetes/driver-rights.yaml"
 NAMESPACE = "engines"
+#: What the cluster's policies require of each container, and of each pod.
+CONTAINER = {
+    "resources": {"requests": {"cpu": "10m", "memory": "1Gi"}, "limits": {"memory": "1Gi"}},
+    "livenessProbe": {"exec": {"command": ["true"]}, "timeoutSeconds": 30},
+    "securityContext": {
+        "allowPrivilegeEscalation": False,
+        "capabilities": {"drop": ["ALL"]},
+        "runAsNonRoot": True,
+        "seccompProfile": {"type": "RuntimeDefault"},
+    },
+}
+LABELS = {"app.kubernetes.io/name": "dask"}
+TEMPLATE = {"metadata": {"labels": LABELS}, "spec": {"containers": [CONTAINER]}}
 
 #: The notebook's program. Its main loop runs until the test creates /tmp/enough.
 PROGRAM = f"""
@@ -45,7 +58,7 @@ def concurrency(client):
     spans = client.gather(client.map(timed_sleep, range(12), pure=False))
     return {{name: max(sum(a <= at < b for one, a, b in spans if one == name) for _, at, _ in spans) for name, _, _ in spans}}
 
-cluster = EvenkeelCluster(n_workers=1, image="{IMAGE}", memory="8GiB", cpu=2)
+cluster = EvenkeelCluster(n_workers=1, image="{IMAGE}", template={TEMPLATE}, memory="8GiB", cpu=2)
 with cluster.get_client() as client:
     client.wait_for_workers(1)
     print("concurrency with 2 CPUs:", *concurrency(client).values(), flush=True)
@@ -53,7 +66,7 @@ began = time.time()
 cluster.close()
 print("closed", "at once" if time.time() - began < 20 else "late", flush=True)
 
-cluster = EvenkeelCluster(n_workers=3, image="{IMAGE}", memory="500MiB", cpu="10m")
+cluster = EvenkeelCluster(n_workers=3, image="{IMAGE}", template={TEMPLATE}, memory="500MiB", cpu="10m")
 client = cluster.get_client()
 client.wait_for_workers(3)
 print("concurrency with 10m CPU:", *concurrency(client).values(), flush=True)
@@ -105,9 +118,10 @@ def test_workers_are_pods(tmp_path: Path) -> None:
     subprocess.run(["image", IMAGE, tmp_path, "--env", "PYTHONPATH=/site", "--", "python"], check=True)
     kubectl("create", "namespace", NAMESPACE)
     kubectl("apply", "-f", str(RBAC_MANIFEST))
-    notebook = {"name": "notebook", "image": IMAGE, "command": ["python", "-c", PROGRAM]}
+    notebook = {"name": "notebook", "image": IMAGE, "command": ["python", "-c", PROGRAM], **CONTAINER}
     spec = {"serviceAccountName": "driver", "restartPolicy": "Never", "containers": [notebook]}
-    kubectl("create", "-f", "-", manifest={"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "notebook"}, "spec": spec})
+    metadata = {"name": "notebook", "labels": LABELS}
+    kubectl("create", "-f", "-", manifest={"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec})
 
     def has_logged(text: str) -> bool:
         phase = kubectl("get", "pod", "notebook", "-o", "jsonpath={.status.phase}")

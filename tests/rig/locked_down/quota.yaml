@@ -12,6 +12,6 @@ spec:
     count/jobs.batch: 10
     count/poddisruptionbudgets.policy: 20
     requests.cpu: 100
-    requests.memory: 100Gi
+    requests.memory: 10Ti
     requests.storage: 100Gi
-    limits.memory: 100Gi
+    limits.memory: 10Ti

@@ -94,7 +94,7 @@ pub async fn profile_restricts_pods(env: &mut TestEnv) {
     let baseline = pod_with("/spec/containers/0/securityContext", json!({}));
     assert_refused(env, namespace, &baseline, "PodSecurity \"restricted").await;
 
-    let large = json!({"requests": {"cpu": "10m"}, "limits": {"memory": "1Ti"}});
+    let large = json!({"requests": {"cpu": "10m"}, "limits": {"memory": "11Ti"}});
     let large = pod_with("/spec/containers/0/resources", large);
     wait_until("the quota applies", TIMEOUT, async || {
         let response = try_create(env, namespace, &large).await;
