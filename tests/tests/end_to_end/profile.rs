@@ -94,7 +94,7 @@ pub async fn profile_restricts_pods(env: &mut TestEnv) {
     let baseline = pod_with("/spec/containers/0/securityContext", json!({}));
     assert_refused(env, namespace, &baseline, "PodSecurity \"restricted").await;
 
-    let large = json!({"requests": {"cpu": "10m"}, "limits": {"memory": "1Ti"}});
+    let large = json!({"requests": {"cpu": "10m"}, "limits": {"memory": "11Ti"}});
     let large = pod_with("/spec/containers/0/resources", large);
     wait_until("the quota applies", TIMEOUT, async || {
         let response = try_create(env, namespace, &large).await;
@@ -153,7 +153,7 @@ pub async fn profile_grants_only_the_documented_role(env: &mut TestEnv) {
     for (namespace, verb, resource, is_allowed) in [
         (namespace, "create", "secrets", true),
         (namespace, "get", "secrets", false),
-        (namespace, "list", "resourcequotas", false),
+        (namespace, "list", "configmaps", false),
         (namespace, "get", "namespaces", false),
         ("default", "create", "pods", false),
         ("", "list", "pods", false),
