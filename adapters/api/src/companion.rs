@@ -11,31 +11,63 @@ const IDENTIFYING: [&str; 4] = [
     "controller-uid",
     "job-name",
 ];
-/// The prefixes of the labels with which Kueue would suspend an object, or kubectl would prune it.
-const CLAIMING: [&str; 2] = ["kueue.x-k8s.io/", "applyset.kubernetes.io/"];
-/// The labels by which Argo CD can track the objects of an application.
-const TRACKING: [&str; 2] = ["app.kubernetes.io/instance", "argocd.argoproj.io/instance"];
+/// The prefixes of the keys with which other tools would suspend, prune or interpret an object.
+const INTERPRETED: [&str; 7] = [
+    "kueue.x-k8s.io/",
+    "applyset.kubernetes.io/",
+    "argocd.argoproj.io/",
+    "helm.sh/hook",
+    "meta.helm.sh/",
+    "kubectl.kubernetes.io/",
+    "kubernetes.io/",
+];
+/// The endings of the keys with which cleanup tools delete an object by its age. Deleting the timer
+/// would delete even the newest executors.
+const EXPIRING: [&str; 2] = ["/ttl", "/expires"];
+/// Longer annotations are not inherited, because a Lease is written every few seconds.
+const MAX_VALUE_BYTES: usize = 1024;
+/// The label by which Argo CD can track the objects of an application.
+const TRACKING: &str = "app.kubernetes.io/instance";
 
 fn has_prefix(key: &str, prefixes: &[&str]) -> bool {
     prefixes.iter().any(|prefix| key.starts_with(prefix))
 }
 
-/// Returns the labels that other objects inherit from these pods. The first pod takes precedence.
-#[must_use]
-pub fn labels(pods: &[Value]) -> BTreeMap<String, String> {
+/// Returns the `labels` or `annotations` that other objects inherit. The first pod takes precedence.
+fn inherited(pods: &[Value], field: &str) -> BTreeMap<String, String> {
+    let is_inherited = |key: &str| {
+        !has_prefix(key, &IDENTIFYING)
+            && !has_prefix(key, &INTERPRETED)
+            && !EXPIRING.iter().any(|ending| key.ends_with(ending))
+    };
     let all = pods.iter().rev();
-    all.filter_map(|pod| pod["metadata"]["labels"].as_object())
+    all.filter_map(|pod| pod["metadata"][field].as_object())
         .flatten()
-        .filter(|(key, _)| !has_prefix(key, &IDENTIFYING) && !has_prefix(key, &CLAIMING))
-        .filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned())))
+        .filter_map(|(key, value)| Some((key, value.as_str()?)))
+        .filter(|(key, value)| is_inherited(key) && value.len() <= MAX_VALUE_BYTES)
+        .map(|(key, value)| (key.clone(), value.to_owned()))
         .collect()
 }
 
-/// Sets an object's labels. Argo CD prunes an object without an owner that has an application's
-/// label, which would delete the executors, so such an object is also marked as exempt.
-pub fn set_labels(metadata: &mut Value, labels: &BTreeMap<String, String>) {
+/// Returns the labels that other objects inherit from these pods.
+#[must_use]
+pub fn labels(pods: &[Value]) -> BTreeMap<String, String> {
+    inherited(pods, "labels")
+}
+
+/// Sets an object's labels, and adds the annotations of `pods` to its own.
+///
+/// Argo CD prunes an object without an owner that has an application's label, which would delete the
+/// executors, so such an object is also marked as exempt.
+pub fn complete(metadata: &mut Value, labels: &BTreeMap<String, String>, pods: &[Value]) {
     metadata["labels"] = json!(labels);
-    if TRACKING.iter().any(|key| labels.contains_key(*key)) {
+    for (key, value) in inherited(pods, "annotations") {
+        let annotation = &mut metadata["annotations"][key];
+        if annotation.is_null() {
+            *annotation = value.into();
+        }
+    }
+    if labels.contains_key(TRACKING) {
         let annotations = &mut metadata["annotations"];
         annotations["argocd.argoproj.io/sync-options"] = "Prune=false".into();
         annotations["argocd.argoproj.io/compare-options"] = "IgnoreExtraneous".into();
@@ -89,7 +121,7 @@ mod tests {
     #[test]
     fn labels_that_would_affect_other_objects_are_not_inherited() {
         let first = pod(json!({"team": "a", "evenkeel.dev/executor": "1-1",
-            "kueue.x-k8s.io/queue-name": "q", "job-name": "j"}));
+            "kueue.x-k8s.io/queue-name": "q", "job-name": "j", "cleanup.kyverno.io/ttl": "2h"}));
         let second = pod(json!({"team": "b", "tier": "x"}));
         assert_eq!(
             json!(labels(&[first, second])),
@@ -98,10 +130,30 @@ mod tests {
     }
 
     #[test]
+    fn annotations_are_added_to_an_objects_own() {
+        let annotations = json!({"cost": "7", "own": "pod", "janitor/ttl": "1h", "large": "x".repeat(2000),
+            "argocd.argoproj.io/hook": "Sync"});
+        let mut metadata = json!({"annotations": {"own": "object"}});
+        complete(
+            &mut metadata,
+            &BTreeMap::new(),
+            &[json!({"metadata": {"annotations": annotations}})],
+        );
+        assert_eq!(
+            metadata["annotations"],
+            json!({"cost": "7", "own": "object"})
+        );
+    }
+
+    #[test]
     fn tracked_objects_are_exempt_from_pruning() {
         let annotations = |key: &str| {
             let mut metadata = json!({});
-            set_labels(&mut metadata, &[(key.to_owned(), "shop".to_owned())].into());
+            complete(
+                &mut metadata,
+                &[(key.to_owned(), "shop".to_owned())].into(),
+                &[],
+            );
             metadata["annotations"]["argocd.argoproj.io/sync-options"].clone()
         };
         assert_eq!(annotations("app.kubernetes.io/instance"), "Prune=false");

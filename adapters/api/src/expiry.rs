@@ -61,7 +61,7 @@ pub fn anchor_name(fleet: &str) -> String {
     format!("evenkeel-{fleet}.owner")
 }
 
-/// Builds a request. A new object gets `labels`, and a new timer's template is derived from `sample`.
+/// Builds a request. A new object gets `labels`, and is otherwise derived from the pod `sample`.
 #[must_use]
 pub fn build(
     request: &ExpiryRequest,
@@ -76,7 +76,13 @@ pub fn build(
     let (verb, resource, name, body) = match request {
         ExpiryRequest::ReadAnchor => ("get", LEASES, anchor, None),
         ExpiryRequest::WriteAnchor(current, parent) => {
-            let lease = Some(anchor_manifest(fleet, labels, current.as_ref(), parent));
+            let lease = Some(anchor_manifest(
+                fleet,
+                labels,
+                sample,
+                current.as_ref(),
+                parent,
+            ));
             match current {
                 None => ("create", LEASES, None, lease),
                 Some(_) => ("update", LEASES, anchor, lease),
@@ -135,6 +141,7 @@ fn delete_options(preconditions: &Value) -> Value {
 fn anchor_manifest(
     fleet: &str,
     labels: &BTreeMap<String, String>,
+    sample: &Value,
     current: Option<&Anchor>,
     parent: &Parent,
 ) -> Value {
@@ -148,7 +155,7 @@ fn anchor_manifest(
         "annotations": {HAS_TIMER: has_timer.to_string(), DESCRIPTION: description},
         "ownerReferences": Vec::from_iter(owner),
     });
-    companion::set_labels(&mut metadata, labels);
+    companion::complete(&mut metadata, labels, std::slice::from_ref(sample));
     if let Some(current) = current {
         metadata["uid"] = json!(current.reference.uid);
         metadata["resourceVersion"] = json!(current.revision);
@@ -172,7 +179,7 @@ fn timer_manifest(
         "annotations": {DESCRIPTION: description},
         "ownerReferences": Vec::from_iter(pod),
     });
-    companion::set_labels(&mut metadata, labels);
+    companion::complete(&mut metadata, labels, std::slice::from_ref(sample));
     json!({
         "apiVersion": "batch/v1", "kind": "Job", "metadata": metadata,
         "spec": {

@@ -108,8 +108,7 @@ Examples:
 
 With `cluster: kube`, each kind of request that the fleet makes is also tried
 with your credentials, as a dry run or an access review. Nothing is created.
-The command lists all obstacles, and prints the Role that the fleet needs. It
-exits with 1 if the fleet could not reach its targets.
+The command lists all obstacles, and prints the Role that the fleet needs.
 
 The file may also be a manifest with Fleet resources. For a Fleet with a
 workloadRef, the command warns about what its takeover would break, both in the
@@ -117,6 +116,7 @@ file and in the cluster.
 
 Exit status:
   0    the file is valid, possibly with warnings
+  1    the cluster would keep the fleet from reaching its targets
   2    invalid usage, or the file is missing or invalid";
 
 const CONFIG_HELP: &str = "\

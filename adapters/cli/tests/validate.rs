@@ -228,7 +228,9 @@ fn claims_are_validated_with_their_labels() {
         (403, message.to_owned(), "")
     });
     let groups = "a: {image: i, claims: {size: 1Gi}}, \
-                  b: {image: i, claims: {size: 1Gi, labels: {team: data}}}, c: {image: i}";
+                  b: {image: i, claims: {size: 1Gi, labels: {team: data}}}, c: {image: i}, \
+                  d: {claims: {size: 1Gi}, template: {metadata: {labels: {team: data}}, \
+                  spec: {containers: [{name: main, image: i}]}}}";
     assert_eq!(
         validate(&fleet_dir(groups, &server), KUBECONFIG),
         "warning: group a: the API server rejects the claims: the label team is required; change the group accordingly\n"
@@ -236,6 +238,22 @@ fn claims_are_validated_with_their_labels() {
     let requests = server.requests();
     let path = "POST /api/v1/namespaces/engines/persistentvolumeclaims?";
     let claims = requests.iter().filter(|line| line.starts_with(path));
-    assert_eq!(claims.count(), 2, "{requests:?}");
+    assert_eq!(claims.count(), 3, "{requests:?}");
     assert!(requests.iter().all(|line| line.contains("&dryRun=All ")));
+}
+
+#[test]
+fn admission_that_is_slower_than_the_request_timeout_is_reported() {
+    let server = Server::start(|_| {
+        thread::sleep(Duration::from_millis(1200));
+        (201, String::new(), "")
+    });
+    let dir = fleet_dir("a: {image: i}", &server);
+    let path = dir.path().join("fleet.yaml");
+    let file = fs::read_to_string(&path).expect("a file") + "config: {request_timeout: 1s}\n";
+    fs::write(path, file).expect("written");
+    assert_contains(
+        &validate(&dir, KUBECONFIG),
+        "group a: the API server takes more than 1 s to admit the pods",
+    );
 }

@@ -26,8 +26,10 @@ pub struct Plan {
     pub requests: Vec<Planned>,
     /// The pods from which other objects are derived.
     pub samples: Samples,
-    /// Whether the fleet acts only while it holds its Lease.
-    pub has_lease: bool,
+    /// How long the fleet waits for a response.
+    pub request_timeout: Duration,
+    /// How long it waits for a write of its Lease, or `None` if it acts without one.
+    pub lease_timeout: Option<Duration>,
     /// Whether the executors end with their driver (LIVE-3).
     pub expires: bool,
     /// The owner that the user has chosen.

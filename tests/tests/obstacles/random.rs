@@ -21,6 +21,8 @@ use std::{
 /// How long a fleet that has reported a refusal may still take to reach its target.
 const SETTLE: Duration = Duration::from_secs(4);
 
+const LEASE_DURATION: Duration = Duration::from_secs(15);
+
 pub async fn validate_predicts_run(env: &mut TestEnv) {
     let seeds = std::env::var("OBSTACLE_SEEDS").unwrap_or("0..8".to_owned());
     let (first, end) = seeds.split_once("..").expect("A..B");
@@ -264,7 +266,13 @@ async fn reaches_target(run: Command, is_patient: bool) -> bool {
             || refused_at.is_some_and(|at| at.elapsed() > SETTLE)
     })
     .await;
-    let reaches_target = run.wrote(Line::at_target);
+    let mut reaches_target = run.wrote(Line::at_target);
+    // Fake nodes are so fast that a fleet can be at its target before its first renewal is refused.
+    if reaches_target && !is_patient {
+        tokio::time::sleep(LEASE_DURATION).await;
+        let status = run.last(|line| line.is("status"));
+        reaches_target = status.expect("a status").at_target();
+    }
     if !run.has_exited() {
         run.kill().await;
     }

@@ -191,12 +191,17 @@ impl LeaseObject {
         all
     }
 
+    /// Gives a new object of the fleet its labels and annotations.
+    pub(super) fn complete(&self, metadata: &mut Value) {
+        companion::complete(metadata, &self.all_labels(), &self.samples());
+    }
+
     fn new_object(&self, spec: &LeaseSpec) -> Value {
         let mut object = json!({
             "apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
             "metadata": {"name": lease_name(&self.fleet)},
         });
-        companion::set_labels(&mut object["metadata"], &self.all_labels());
+        self.complete(&mut object["metadata"]);
         write_into(&mut object, spec);
         object
     }

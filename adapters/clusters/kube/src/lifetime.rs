@@ -101,7 +101,10 @@ impl KubeCluster {
             ExpiryRequest::CreateTimer(_) => {
                 self.create_timer(request, query, &labels, &samples).await
             }
-            _ => self.send_once(request, query, &labels, &Value::Null).await,
+            _ => {
+                let sample = samples.first().unwrap_or(&Value::Null);
+                self.send_once(request, query, &labels, sample).await
+            }
         };
         // A fleet without groups may yet get a template that a policy admits. With a pod, it has
         // another owner at once.

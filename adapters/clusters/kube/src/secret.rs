@@ -20,16 +20,16 @@ impl KubeCluster {
         let owners = owners.iter().map(|(name, uid)| {
             json!({"apiVersion": "v1", "kind": "Pod", "name": &**name, "uid": uid.to_string()})
         });
-        let secret = json!({
+        let mut secret = json!({
             "metadata": {
                 "name": name,
-                "labels": self.object_labels(),
                 "ownerReferences": Vec::from_iter(owners),
             },
             // The kubelet does not watch an immutable Secret.
             "immutable": true,
             "stringData": data,
         });
+        self.lease.complete(&mut secret["metadata"]);
         let path = self.create_path(&collection) + dry_run;
         self.write(Write::Create, &path, secret.to_string()).await
     }

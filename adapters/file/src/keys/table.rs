@@ -85,7 +85,7 @@ groups.NAME.claims.mount_path | CLAIM | an absolute path | `/data` | /var/spill 
 groups.NAME.claims.reuse | CLAIM | SWITCH | `true` | false | Whether a free claim is reused instead of deleted. A pool never reuses one.
 groups.NAME.claims.wait | CLAIM | SWITCH | `false` | true | Whether executors wait for a free claim once claims reach the target.
 groups.NAME.claims.keep_unusable | CLAIM | SWITCH | `false` | true | Whether free claims that are too small or of another class are kept.
-groups.NAME.claims.labels | CLAIM | a map from names to text | none | {team: data} | Labels for new claims.
+groups.NAME.claims.labels | CLAIM | a map from names to text | none | {team: data} | Labels for new claims. Without any, they get the labels of the pods.
 groups.NAME.claims.annotations | CLAIM | a map from names to text | none | {backup: never} | Annotations for new claims.
 groups.NAME.claims.access_mode | CLAIM | `ReadWriteOnce`, `ReadWriteOncePod` or `ReadWriteMany` | implied `ReadWriteOnce` | ReadWriteOncePod | Access mode of new claims.
 groups.NAME.claims.volume | CLAIM | TEXT | a new volume `evenkeel-claim`, mounted at `mount_path` | scratch | The template's `persistentVolumeClaim` volume whose `claimName` is replaced.

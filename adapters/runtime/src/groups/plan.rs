@@ -18,6 +18,7 @@ use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
+    time::Duration,
 };
 
 /// The maximum number of templates from which other objects are derived.
@@ -95,10 +96,12 @@ impl PlanSource {
             planned: BTreeMap::new(),
         };
         planner.add_all();
+        let config = &self.requests.config;
         Plan {
             requests: planner.planned.into_values().collect(),
             samples: self.samples(),
-            has_lease: self.has_lease,
+            request_timeout: Duration::from_millis(config.growing.request_timeout.0),
+            lease_timeout: self.has_lease.then(|| crate::lease::time_limit(config)),
             expires,
             owner: match self.lifetime {
                 Lifetime::Owner(owner) => Some(Owner::Object {

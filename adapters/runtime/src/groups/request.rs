@@ -2,7 +2,7 @@
 //! cluster can execute.
 
 use crate::credentials::Credentials;
-use evenkeel_api::pod::OwnerReference;
+use evenkeel_api::{companion, pod::OwnerReference};
 use evenkeel_core::{
     Config, Controller, ExecutorId, Group, Name,
     fleet::{ActionWrite, Write},
@@ -186,11 +186,17 @@ impl RequestMaker {
             Action::CreateClaim { name, group } => {
                 let claims = config.group(group).claims.as_ref();
                 let claims = claims.ok_or_else(|| invalid(group, "claims are not configured"))?;
-                let labels = &config.group(group).claim_labels;
+                let template = self.newest_template(ExecutorId::new(1, 1), group).ok();
+                let labels = match (&config.group(group).claim_labels, &template) {
+                    (labels, Some(template)) if labels.is_empty() => {
+                        &companion::labels(std::slice::from_ref(template.value()))
+                    }
+                    (labels, _) => labels,
+                };
                 let manifest = claim_manifest(&self.pod_context(group, None), name, claims, labels);
-                let manifest = match self.newest_template(ExecutorId::new(1, 1), group) {
-                    Ok(template) => template.complete_claim(manifest),
-                    Err(_) => manifest,
+                let manifest = match template {
+                    Some(template) => template.complete_claim(manifest),
+                    None => manifest,
                 };
                 let name = name.clone();
                 Request::CreateClaim { name, manifest }

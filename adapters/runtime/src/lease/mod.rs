@@ -46,6 +46,12 @@ pub struct LeaseKeeper {
     pub(super) is_local: bool,
 }
 
+/// Returns how long one operation on the Lease may take.
+pub(crate) fn time_limit(config: &evenkeel_core::Config) -> std::time::Duration {
+    let third = config.living.lease_duration.0 / 3;
+    std::time::Duration::from_millis(third.min(config.growing.request_timeout.0))
+}
+
 /// Returns the result of a lease operation when leasing is disabled. No other process uses the
 /// cluster, so every operation succeeds.
 #[must_use]

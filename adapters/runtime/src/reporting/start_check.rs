@@ -44,7 +44,7 @@ impl StartCheck {
     pub fn on_diagnostic(&mut self, diagnostic: &Diagnostic) {
         if let Diagnostic::OperationFailed {
             operation,
-            failure: Failure::Forbidden | Failure::Server(400 | 404 | 422),
+            failure: Failure::Forbidden | Failure::Server(400 | 404 | 422 | 500),
             ..
         } = diagnostic
         {

@@ -3,7 +3,7 @@
 use super::state::{Lease, Task, TaskResult};
 use crate::{
     clock::Clock,
-    lease::{LeaseStep, always_ours},
+    lease::{LeaseStep, always_ours, time_limit},
 };
 use evenkeel_core::{
     fleet::Event,
@@ -15,7 +15,6 @@ use evenkeel_port::{
     Cluster,
     util::{inspect, wall_clock},
 };
-use std::time::Duration;
 use tokio::time::timeout;
 
 impl Task {
@@ -30,8 +29,7 @@ impl Task {
             keeper.set_targets(state.targets.clone());
             self.target_saver.on_write_started(state);
         }
-        let third = Duration::from_millis(self.controller().config().living.lease_duration.0 / 3);
-        let time_limit = third.min(self.request_timeout());
+        let time_limit = time_limit(self.controller().config());
         let (clock, cluster) = (self.clock.clone(), self.cluster.clone());
         self.tasks.spawn(async move {
             let result = timeout(

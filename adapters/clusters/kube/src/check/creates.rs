@@ -9,30 +9,43 @@ use super::{
 use crate::KubeCluster;
 use evenkeel_api::{
     answer::{self, Refused, Write, asks_for_restricted},
-    waits::{of_refusal, one_line},
+    waits::one_line,
 };
 use evenkeel_core::{
     fleet::SUSPENDED,
     observed::{Denial, Outcome, Refusal},
 };
-use evenkeel_port::admission::{Obstacle, Samples};
+use evenkeel_port::admission::{Obstacle, Plan, Samples};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// The result of a dry run.
 pub(super) struct Trial {
     pub call: Call,
     /// Whether the pod was tried again as a restricted one (FAIL-3).
     was_restricted: bool,
+    /// The fleet's time limit for the request and the setting for it, if the server was slower.
+    exceeded_limit: Option<(Duration, &'static str)>,
 }
 
 impl Trial {
     /// Returns `None` if the server has not responded.
-    pub async fn run(cluster: &KubeCluster, samples: &Samples, step: &Step<'_>) -> Option<Self> {
+    pub async fn run(cluster: &KubeCluster, plan: &Plan, step: &Step<'_>) -> Option<Self> {
+        let (samples, started) = (&plan.samples, Instant::now());
         let call = dry_run(cluster, samples, step.operation.clone()).await?;
+        let limit = match (step.purpose, plan.lease_timeout) {
+            (Purpose::Lock, Some(limit)) if limit < plan.request_timeout => {
+                (limit, "lease_duration")
+            }
+            _ => (plan.request_timeout, "request_timeout"),
+        };
+        let exceeded_limit = (started.elapsed() > limit.0).then_some(limit);
         let restricted = step.planned.and_then(|planned| planned.restricted.clone());
         let restricted = restricted
             .filter(|_| (call.refused.as_ref()).is_some_and(|it| asks_for_restricted(&it.message)));
         Some(Self {
             was_restricted: restricted.is_some(),
+            exceeded_limit,
             call: match restricted {
                 Some(request) => dry_run(cluster, samples, Operation::Submit(request)).await?,
                 None => call,
@@ -84,11 +97,23 @@ impl Trial {
                 )
             }),
         };
+        let delay = self.exceeded_limit.map(|(limit, key)| {
+            let text = format!(
+                "the API server takes more than {} s to admit {subject}; repair the slow admission \
+                 webhook, or raise `config.{key}`",
+                limit.as_secs_f32()
+            );
+            (step.purpose != Purpose::Expiry, text)
+        });
         let obstacle = |(is_refusal, message)| Obstacle {
             is_blocking: is_refusal && step.is_required,
             message,
         };
-        warnings.chain(objection).map(obstacle).collect()
+        warnings
+            .chain(objection)
+            .chain(delay)
+            .map(obstacle)
+            .collect()
     }
 }
 
@@ -108,13 +133,21 @@ fn subject(call: &Call, purpose: Purpose) -> &'static str {
     match (&*call.permission.resource, purpose) {
         ("pods", _) => "the pods",
         ("persistentvolumeclaims", _) => "the claims",
-        ("secrets", _) => "the Secrets with the executors' credentials",
+        ("secrets", _) => "the Secrets that executors with tokens or keys need",
         ("jobs", _) => "the Job that deletes the executors of a killed driver",
         ("leases", Purpose::Expiry) => "the Lease that owns the executors",
         ("leases", _) => "the fleet's Lease",
         ("events", _) => "the fleet's Events",
         _ => "an object of the fleet",
     }
+}
+
+/// Returns the server's message without the sample's name. It can list many fields to correct.
+fn quote(message: &str) -> String {
+    const MAX_CHARS: usize = 2000;
+    let cause = message.split_once("\" is forbidden: ");
+    let cause = one_line(cause.map_or(message, |(_, cause)| cause));
+    cause.chars().take(MAX_CHARS).collect()
 }
 
 /// Returns whether the real create would fail too, and the message.
@@ -124,7 +157,7 @@ fn objection(
     (subject, namespace): (&str, &str),
     shortages: &[Shortage],
 ) -> Option<(bool, String)> {
-    let message = match of_refusal(&refused.message) {
+    let message = match quote(&refused.message) {
         message if message.is_empty() => format!("HTTP status {}", refused.code),
         message => message,
     };
@@ -148,11 +181,22 @@ fn objection(
             if is_needless || step.count > 0 && shortages.iter().any(is_known) {
                 return None;
             }
+            if step.count == 0 && step.is_required && is_pod {
+                let text = format!(
+                    "the quota has no room for one more pod, which a rollout needs unless \
+                     `roll.max_unavailable` is set: {message}"
+                );
+                return Some((false, text));
+            }
             (step.count > 0, rejection("raise that quota"))
         }
         Refusal::NamespaceGone if refused.code == 404 => (
             true,
             format!("namespace {namespace} does not exist; create it, or set `namespace`"),
+        ),
+        Refusal::NamespaceGone if message.contains("being terminated") => (
+            true,
+            format!("namespace {namespace} is being deleted; set another `namespace`"),
         ),
         Refusal::NamespaceGone => (true, rejection("create what is missing")),
         // A fleet starts without its timer if requests for that merely fail (LIVE-3).
@@ -169,7 +213,8 @@ fn objection(
         {
             let text = format!(
                 "namespace {namespace} only admits restricted pods and rejects these; use \
-                 `restricted: true` instead of `run_as_root` or `template`: {message}"
+                 `restricted: true` instead of `run_as_root`, or give the template a securityContext \
+                 that complies: {message}"
             );
             (true, text)
         }
@@ -177,7 +222,8 @@ fn objection(
             (true, rejection("change the group accordingly"))
         }
         Refusal::Forbidden(_) | Refusal::Invalid(_) => {
-            let remedy = "change the pod template, from which this object is derived, or have the policy exempt the label app.kubernetes.io/managed-by=evenkeel";
+            let remedy = "give the pods the labels and annotations that the policy requires, or have it \
+                          exempt the label app.kubernetes.io/managed-by=evenkeel";
             (true, rejection(remedy))
         }
         _ => (false, format!("{subject} could not be checked: {message}")),

@@ -32,6 +32,8 @@ use tokio::time::{Instant, timeout_at};
 
 /// The maximum number of reviews or dry runs in flight.
 const MAX_CONCURRENT: usize = 8;
+const UNREVIEWED: &str = "some permissions could not be checked: the API server has refused or not \
+     answered a request to create selfsubjectaccessreviews; compare your Role with the one printed here";
 /// The maximum number of groups that a message names.
 const MAX_NAMED_GROUPS: usize = 10;
 
@@ -62,7 +64,7 @@ impl Admission for KubeCluster {
 
         let is_denied = |call: &Call| denied.contains(&call.permission);
         let trials = creates.iter().map(|(step, call)| {
-            let trial = (!is_denied(call)).then(|| Trial::run(self, &plan.samples, step));
+            let trial = (!is_denied(call)).then(|| Trial::run(self, plan, step));
             async { trial?.await }
         });
         let trials = run_until(deadline, trials.collect()).await;
@@ -85,9 +87,12 @@ impl Admission for KubeCluster {
         obstacles.extend(shortages.into_iter().map(|it| it.obstacle));
 
         let untried = tried().filter(|((_, call), trial)| trial.is_none() && !is_denied(call));
-        let mut unchecked =
+        let unchecked =
             BTreeSet::from_iter(untried.map(|((_, call), _)| &*call.permission.resource));
-        unchecked.extend(reviews.contains(&None).then_some("permissions"));
+        obstacles.extend(reviews.contains(&None).then(|| Obstacle {
+            is_blocking: false,
+            message: UNREVIEWED.to_owned(),
+        }));
         obstacles.extend(unchecked.into_iter().map(|subject| Obstacle {
             is_blocking: false,
             message: format!(
@@ -166,6 +171,11 @@ async fn run_until<T>(
         .await
 }
 
+/// Returns whether no object at all can be created, whichever request has shown that.
+fn is_about_namespace(obstacle: &Obstacle) -> bool {
+    obstacle.message.ends_with(" `namespace`")
+}
+
 /// Joins equal objections, and names their groups. A fallback does not repeat the objections to its
 /// group's main template.
 fn merge<'a>(objections: impl Iterator<Item = (&'a Step<'a>, Vec<Obstacle>)>) -> Vec<Obstacle> {
@@ -175,8 +185,7 @@ fn merge<'a>(objections: impl Iterator<Item = (&'a Step<'a>, Vec<Obstacle>)>) ->
             .planned
             .filter(|_| step.purpose == purpose::Purpose::Start);
         for obstacle in obstacles {
-            // This concerns the whole fleet, whichever request has shown it.
-            let planned = planned.filter(|_| !obstacle.message.contains(" does not exist; "));
+            let planned = planned.filter(|_| !is_about_namespace(&obstacle));
             let key = (obstacle.message, planned.and_then(|it| it.fallback));
             let (is_blocking, groups) = merged.entry(key).or_default();
             *is_blocking |= obstacle.is_blocking;

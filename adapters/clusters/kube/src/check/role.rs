@@ -40,13 +40,20 @@ impl Needs {
     /// Returns an obstacle for each resource and purpose of the denied permissions.
     pub fn obstacles(&self, is_denied: impl Fn(&Permission) -> bool) -> Vec<Obstacle> {
         let mut lines: BTreeMap<_, Vec<&str>> = BTreeMap::new();
-        for (permission, purpose, is_required) in self.merged(is_denied) {
+        for (permission, purpose, is_required) in self.merged(&is_denied) {
             let key = (purpose, permission.qualified_resource(), is_required);
             lines.entry(key).or_default().push(permission.verb);
         }
-        let obstacle = |((purpose, resource, is_blocking), verbs): ((Purpose, _, _), Vec<_>)| {
+        let obstacles = lines.into_iter().map(|((purpose, resource, is_blocking), verbs)| {
+            // A Role that allows a verb for some names would seem to be sufficient.
+            let mut allowed = self.permissions().filter(|it| !is_denied(it) && !it.name.is_empty());
+            let is_partial = |it: &Permission| it.qualified_resource() == resource && verbs.contains(&it.verb);
+            let scope = match allowed.any(is_partial) {
+                true => ", without limiting it to `resourceNames`",
+                false => "",
+            };
             let message = format!(
-                "missing permission: {} on {resource}, needed to {}; add it to the driver's Role{}",
+                "missing permission: {} on {resource}, needed to {}; add it to the driver's Role{scope}{}",
                 verbs.join(", "),
                 purpose.description(),
                 purpose.alternative(),
@@ -55,8 +62,8 @@ impl Needs {
                 is_blocking,
                 message,
             }
-        };
-        lines.into_iter().map(obstacle).collect()
+        });
+        obstacles.collect()
     }
 
     /// Returns the Role as a YAML document.

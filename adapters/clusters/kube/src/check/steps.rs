@@ -72,7 +72,7 @@ fn list_params(plan: &Plan) -> ListParams {
 }
 
 fn uses_lease(cluster: &KubeCluster, plan: &Plan) -> bool {
-    plan.has_lease && cluster.lease_file.is_none()
+    plan.lease_timeout.is_some() && cluster.lease_file.is_none()
 }
 
 /// One call of the adapter.
@@ -238,6 +238,7 @@ fn lease_steps(existing: &Existing) -> [Step<'static>; 4] {
     [
         step(true, LeaseRequest::Get),
         step(is_new, LeaseRequest::Create(spec.clone())).creating(is_new.into()),
+        // Without renewals, the fleet stops acting a few seconds after its start.
         step(
             true,
             LeaseRequest::Replace {
