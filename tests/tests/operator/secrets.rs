@@ -95,14 +95,14 @@ async fn label_all_objects(cluster: &Cluster) {
     Policy::NeedsLabel.install(cluster).await;
     Policy::NeedsLabel.apply_to(cluster, "labeled").await;
     let mut tasks = on_node("tasks", 1);
-    let metadata = &mut tasks["spec"]["template"]["metadata"];
-    metadata["name"] = "ignored".into();
-    metadata["labels"]["app"] = "tasks".into();
+    tasks["spec"]["template"]["metadata"]["name"] = "ignored".into();
     cluster.sh(&apply("labeled", &tasks));
     let refusal =
         "kubectl -n labeled get fleet tasks -o json | grep 'cannot write.*Lease.*needs-label'";
     cluster.until_ok(refusal).await;
-    cluster.sh("kubectl -n labeled label fleet tasks app=tasks");
+    tasks["metadata"]["labels"]["app"] = "tasks".into();
+    tasks["spec"]["template"]["metadata"]["labels"]["app"] = "tasks".into();
+    cluster.sh(&apply("labeled", &tasks));
     until_one_worker(cluster, "labeled").await;
     assert_has(
         &cluster.sh("kubectl -n labeled get secrets -l app=tasks -o name"),
