@@ -160,7 +160,7 @@ async fn check_write_forbidden(env: &TestEnv, verb: &str) {
         let warnings = engine.warnings();
         let events = warnings
             .iter()
-            .filter(|warning| warning.contains("events.k8s.io"));
+            .filter(|warning| warning.starts_with("cannot write Events"));
         events.count()
     };
     engine
