@@ -25,9 +25,9 @@ IMAGE = "registry.example/dask:1"
 #: The notebook's RBAC rules. `NAMESPACE` is the namespace that this example uses.
 RBAC_MANIFEST = Path(__file__).parents[3] / "examples/kubernetes/driver-rights.yaml"
 NAMESPACE = "engines"
-#: What the cluster's policies require of each container, and of each pod.
+#: What the cluster's policies require of each container, and of each pod. A worker needs all CPUs of a small node.
 CONTAINER = {
-    "resources": {"requests": {"cpu": "10m", "memory": "1Gi"}, "limits": {"memory": "1Gi"}},
+    "resources": {"requests": {"cpu": "0", "memory": "1Gi"}, "limits": {"memory": "1Gi"}},
     "livenessProbe": {"exec": {"command": ["true"]}, "timeoutSeconds": 30},
     "securityContext": {
         "allowPrivilegeEscalation": False,
