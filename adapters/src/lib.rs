@@ -104,9 +104,9 @@ pub use evenkeel_core::{
     output::{Cause, Notice, Why},
 };
 pub use evenkeel_runtime::{
-    AddError, Attempt, Closed, Diagnostic, Disruption, Event, Events, Fleet, FleetBuilder,
-    GroupSpec, NotReached, RunError, Running, ScaleError, StartError, TaskError, TaskErrorKind,
-    WaitError, Warning,
+    AddError, Attempt, Closed, DataId, Diagnostic, Disruption, Event, Events, Fleet, FleetBuilder,
+    GroupSpec, Held, NotReached, RequestError, RunError, Running, ScaleError, StartError,
+    TaskError, TaskErrorKind, WaitError, Warning,
 };
 
 /// Runs tasks on a fleet's executors, through connections of any type `C`.
@@ -114,6 +114,7 @@ pub use evenkeel_runtime::{
 /// The engine adds each executor's connection, and runs a task by borrowing
 /// one. `Workers` reports the executors as registered, busy, idle, drained or failed, and runs a task
 /// elsewhere if its connection fails or its executor is lost. **A task may run more than once.**
+/// A task can also [leave data](Workers::run_and_hold) on its executor, for later tasks to use.
 ///
 /// # Example
 /// These executors are tasks in the same process, and a connection is a channel.

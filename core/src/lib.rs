@@ -56,6 +56,8 @@ mod reconcile;
 mod rules;
 pub mod service;
 mod snapshot;
+#[doc(hidden)]
+pub mod tasks;
 mod types;
 mod validate;
 #[doc(hidden)]

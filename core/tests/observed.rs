@@ -6,7 +6,7 @@ use evenkeel_core::{
     input::{EngineReport, Failure, Phase},
     observed::{
         ClusterMetric, Denial, Input, Listing, Load, Outcome, PodView, Refusal, Report, Source,
-        WatchEnd, WatchEvent, WorkReport, ZoneId,
+        TaskReport, WatchEnd, WatchEvent, WorkReport, ZoneId,
     },
     work::WorkState,
 };
@@ -44,6 +44,9 @@ fn examples() -> Vec<Input> {
     vec![
         listed(Ok(Listing::new(view.revision, vec![view.clone()]))),
         listed(Err(Failure::Server(500).into())),
+        Input::Report(Report::Task(FIRST_EXECUTOR, TaskReport::Completed)),
+        Input::Report(Report::Task(FIRST_EXECUTOR, TaskReport::Suspect(true))),
+        Input::Report(Report::Task(FIRST_EXECUTOR, TaskReport::Suspect(false))),
         watched(WatchEvent::Seen(view.clone())),
         watched(WatchEvent::Ended(WatchEnd::Failed(
             Failure::Forbidden.into(),

@@ -51,7 +51,7 @@ pub use record::{
     flight::{ReplayError, Replayed, Sink, is_record, replay},
 };
 pub use running::Running;
-pub use workers::{Attempt, TaskError, TaskErrorKind, Workers};
+pub use workers::{Attempt, DataId, Held, RequestError, TaskError, TaskErrorKind, Workers};
 
 // The other crates of Evenkeel use these. The crate `evenkeel` does not export them.
 pub use self::{

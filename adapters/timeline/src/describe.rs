@@ -26,6 +26,7 @@ pub fn input(input: &Input) -> String {
             format!("{} reports that it is {}", work.executor, work.state.name())
         }
         Input::Report(Report::Cluster(executor, metric)) => format!("{executor}: {metric:?}"),
+        Input::Report(Report::Task(executor, task)) => format!("{executor}: task {task:?}"),
         Input::Lease(result) => lease_result(result),
         Input::LeaseUnchanged => lease_result(&LeaseResult::HeldByOther),
         Input::Listed { outcome, .. } => match outcome {

@@ -5,13 +5,15 @@
 //! | --- | --- |
 //! | [`Denial`] | the message of [`StoredRefusal::NotPermitted`] |
 //! | [`ClusterMetric`] | an [`EngineReport::Metric`] with a reserved name |
+//! | [`TaskReport`] | an [`EngineReport::Metric`] with a reserved name |
 //! | [`WorkReport`] | an [`EngineReport::Metric`] with a reserved name |
 //! | [`Conditions`] | the list of a pod's waiting reasons |
 
 use crate::{
     input::{EngineReport, Failure},
     observed::{
-        ClusterMetric, Conditions, Denial, Load, Refusal, Report, Source, WorkReport, ZoneId,
+        ClusterMetric, Conditions, Denial, Load, Refusal, Report, Source, TaskReport, WorkReport,
+        ZoneId,
     },
     types::{ExecutorId, Name},
     work::WorkState,
@@ -23,6 +25,8 @@ const ZONE: &str = "cluster/zone";
 const PULLING: &str = "cluster/pulling";
 const LOG_IN_USE: &str = "cluster/log-in-use";
 const DISK_LIMIT: &str = "cluster/disk_limit";
+const TASK_COMPLETED: &str = "cluster/task-completed";
+const TASK_SUSPECT: &str = "cluster/task-suspect";
 
 /// Ends the message of a refusal because the executors' owner no longer exists.
 const NO_OWNER: &str = "any more to own new executors";
@@ -172,6 +176,30 @@ impl ClusterMetric {
     }
 }
 
+impl TaskReport {
+    /// Returns this report about `executor` as flight records store it.
+    fn encode(self, executor: ExecutorId) -> EngineReport {
+        let (name, value) = match self {
+            Self::Completed => (TASK_COMPLETED, 1),
+            Self::Suspect(is_suspect) => (TASK_SUSPECT, is_suspect.into()),
+        };
+        EngineReport::Metric {
+            executor,
+            name: name.into(),
+            value,
+        }
+    }
+
+    /// Decodes a metric. Returns `None` if it does not carry a report about tasks.
+    fn decode(name: &str, value: i64) -> Option<Self> {
+        match name {
+            TASK_COMPLETED => Some(Self::Completed),
+            TASK_SUSPECT => Some(Self::Suspect(value != 0)),
+            _ => None,
+        }
+    }
+}
+
 impl WorkReport {
     /// The metric's name is this prefix, the state, any load after a colon and, after a slash, any
     /// source but the pod. Its value is the sequence number, or -1.
@@ -271,9 +299,13 @@ impl From<EngineReport> for Report {
             name,
             value,
         } = &report
-            && let Some(metric) = ClusterMetric::decode(name, *value)
         {
-            return Self::Cluster(*executor, metric);
+            if let Some(metric) = ClusterMetric::decode(name, *value) {
+                return Self::Cluster(*executor, metric);
+            }
+            if let Some(task) = TaskReport::decode(name, *value) {
+                return Self::Task(*executor, task);
+            }
         }
         Self::Engine(report)
     }
@@ -285,6 +317,7 @@ impl From<Report> for EngineReport {
             Report::Engine(report) => report,
             Report::Work(work) => work.encode(),
             Report::Cluster(executor, metric) => metric.report(executor),
+            Report::Task(executor, task) => task.encode(executor),
         }
     }
 }

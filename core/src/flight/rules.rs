@@ -212,6 +212,11 @@ impl Config {
         self.rules_version >= 5
     }
 
+    /// ROLL: an outdated executor was replaced only after it had registered.
+    pub(crate) fn replaces_unregistered_executors(&self) -> bool {
+        self.rules_version >= 5
+    }
+
     /// END-1: the evidence did not show that a deadline had cut a task.
     pub(crate) fn reports_cut_tasks(&self) -> bool {
         self.rules_version >= 5

@@ -11,7 +11,7 @@ mod worker_pod;
 
 pub use outcome::{Denial, Error, Outcome, Refusal};
 pub use pod::{Conditions, Listing, PodView, WatchEnd, WatchEvent};
-pub use report::{ClusterMetric, Load, Report, Source, WorkReport, ZoneId};
+pub use report::{ClusterMetric, Load, Report, Source, TaskReport, WorkReport, ZoneId};
 pub use worker::{Gate, RecordedState, Stopped, WorkerView};
 pub use worker_pod::{ContainerId, ContainerRun, Reporter, UrlId, WorkerPod};
 

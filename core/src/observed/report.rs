@@ -15,6 +15,18 @@ pub enum Report {
     Work(WorkReport),
     /// A value that was observed in the cluster for this executor.
     Cluster(ExecutorId, ClusterMetric),
+    /// What `Workers` knows about this executor's tasks.
+    Task(ExecutorId, TaskReport),
+}
+
+/// Distinguishes a bad task from executors that cannot work (FAIL-1).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum TaskReport {
+    /// The executor has completed a task.
+    Completed,
+    /// Whether the executor's only task has already failed on another executor.
+    Suspect(bool),
 }
 
 /// The report of a self-reporting worker that receives a reply (WORK).

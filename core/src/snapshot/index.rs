@@ -57,7 +57,7 @@ pub(crate) struct RemovalCandidates {
     /// SHRINK-2: idle executors, if the group has `scale_down: idle`. Ordered by lowest `keep`,
     /// then longest idle.
     pub idle: OrdSet<(i32, Time, ExecutorId)>,
-    /// ROLL: ready executors that were created from an outdated template.
+    /// ROLL: ready or starting executors that were created from an outdated template.
     pub outdated: OrdSet<ExecutorId>,
     /// ROLL: executors that count, were created from an outdated template, and do not serve.
     #[serde(default)]
@@ -342,7 +342,7 @@ impl<S: Scope> Reducer<'_, S> {
                 counter_flags,
                 victim: victim_key(config, executor, is_own),
                 idle: idle_key(config, executor),
-                outdated: executor.outdated && is_ready,
+                outdated: executor.needs_replacement(config),
                 out_of_service: executor.outdated && counts && executor.is_out_of_service(config),
                 never_ready: (executor.created_at())
                     .filter(|_| counts && executor.is_never_ready(config)),

@@ -603,6 +603,7 @@ impl Reducer<'_> {
             Input::Report(Report::Engine(report)) => self.apply_report(report),
             Input::Report(Report::Work(report)) => self.apply_work_report(*report),
             Input::Report(Report::Cluster(id, metric)) => self.apply_cluster_metric(*id, *metric),
+            Input::Report(Report::Task(id, report)) => self.apply_task_report(*id, *report),
             Input::Lease(event) => self.apply_lease_event(event),
             Input::LeaseUnchanged => self.apply_lease_event(&LeaseResult::HeldByOther),
             Input::Listed {

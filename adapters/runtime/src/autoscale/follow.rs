@@ -31,7 +31,7 @@ impl Autoscaler {
         let group = group.into();
         let fleet = handle.snapshot().await?;
         let members = fleet.executors_in(&group);
-        let members = members.filter(|(_, state)| state.is_registered() && !state.has_ended());
+        let members = members.filter(|(_, state)| !state.has_ended());
         let (mut reports, mut leaving) = (Vec::new(), BTreeSet::new());
         for (executor, state) in members {
             let needed = needed.contains(&executor);
@@ -42,6 +42,9 @@ impl Autoscaler {
                     reports.push(EngineReport::Drained(executor));
                 }
                 leaving.insert(executor);
+            }
+            if !state.is_registered() {
+                continue;
             }
             if needed && !state.is_busy() {
                 reports.push(EngineReport::Busy(executor));

@@ -5,7 +5,10 @@ mod follow;
 pub use follow::Needed;
 
 use evenkeel_core::{ExecutorId, Span, Time};
-use std::collections::{BTreeSet, VecDeque};
+use std::{
+    collections::{BTreeSet, VecDeque},
+    ops::RangeInclusive,
+};
 
 /// A sample of the engine's workload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -28,13 +31,17 @@ impl Load {
     /// concurrency at which the waiting work lasts as long as `start_up`, so that no executor is
     /// started for less work than its startup takes. The result is never below the number of
     /// running tasks.
-    fn desired_concurrency(&self, start_up: Span) -> u64 {
+    ///
+    /// A waiting task is expected to take as long as a completed one or, if that is longer, as the
+    /// `age` of the running ones.
+    fn desired_concurrency(&self, start_up: Span, age: Span) -> u64 {
         let all = self.running.saturating_add(self.waiting);
         let divisor = u128::from(self.done) * u128::from(start_up.0);
         if divisor == 0 {
             return all;
         }
-        let useful = (u128::from(self.waiting) * u128::from(self.took.0)).div_ceil(divisor);
+        let took = u128::from(self.took.0).max(u128::from(age.0) * u128::from(self.done));
+        let useful = took.saturating_mul(self.waiting.into()).div_ceil(divisor);
         let useful = u64::try_from(useful).unwrap_or(u64::MAX);
         useful.clamp(self.running, all).max(all.min(1))
     }
@@ -52,6 +59,8 @@ pub struct Autoscaler {
     /// A sliding-window maximum of demand, as (time until which it applied, executors). Values
     /// strictly decrease, because a newer value supersedes older ones that are not larger.
     recent_demand: VecDeque<(Time, u64)>,
+    /// The number of completed tasks, and since when tasks have run without changing it.
+    last_progress: Option<(u64, Time)>,
     /// The executors that were being removed at the previous call of `follow`.
     leaving: BTreeSet<ExecutorId>,
 }
@@ -69,6 +78,7 @@ impl Autoscaler {
             start_up: Span(0),
             idle: Span(0),
             recent_demand: VecDeque::new(),
+            last_progress: None,
             leaving: BTreeSet::new(),
         }
     }
@@ -88,7 +98,8 @@ impl Autoscaler {
     }
 
     /// Sets how long a new executor takes to start its first task. If [task durations](Load::took)
-    /// are known, no executor is started for work that will be finished by then.
+    /// are known, no executor is started for work that will be finished by then. Running
+    /// tasks that take longer than the completed ones raise that estimate.
     #[must_use]
     pub fn start_up(mut self, duration: impl Into<Span>) -> Self {
         self.start_up = duration.into();
@@ -106,12 +117,30 @@ impl Autoscaler {
     /// Returns the desired number of executors for `load`. `now` can come from any monotonic clock,
     /// such as [`Handle::now`](crate::Handle::now).
     pub fn target(&mut self, now: Time, load: Load) -> u64 {
+        // `load` lacks the running tasks' age, for which the time since the last completion stands in.
+        let unchanged = self.last_progress.filter(|(done, _)| *done == load.done);
+        let since = unchanged.map_or(now, |(_, since)| since);
+        self.last_progress = (load.running > 0).then_some((load.done, since));
+        self.target_at_age(now, load, now.since(since))
+    }
+
+    pub(crate) fn tasks_per_executor(&self) -> u64 {
+        self.tasks_per_executor
+    }
+
+    /// Returns the possible targets.
+    pub(crate) fn bounds(&self) -> RangeInclusive<u64> {
+        self.min.min(self.max)..=self.max
+    }
+
+    /// Like [`target`](Self::target), given how long the running tasks have taken so far on average.
+    pub(crate) fn target_at_age(&mut self, now: Time, load: Load, age: Span) -> u64 {
         // The previous demand applied until now.
         if let Some((until, _)) = self.recent_demand.back_mut() {
             *until = now;
         }
         let needed = load
-            .desired_concurrency(self.start_up)
+            .desired_concurrency(self.start_up, age)
             .div_ceil(self.tasks_per_executor);
         while self
             .recent_demand

@@ -1,49 +1,40 @@
 //! Runs an engine's tasks on its executors' connections, and makes the reports that a fleet needs.
+//! The core's [`Scheduler`](evenkeel_core::tasks::Scheduler) decides where and when each task runs.
 
+mod blocked;
+mod connection;
 mod error;
+mod held;
 mod monitor;
-mod queue;
+mod run;
+mod scaling;
 mod state;
 
-pub use error::{Attempt, TaskError, TaskErrorKind};
-
-use self::{
-    monitor::{Activity, Shared},
-    queue::Ticket,
-    state::{Interruption, PendingCause, State},
+pub use self::{
+    error::{Attempt, RequestError, TaskError, TaskErrorKind},
+    held::{DataId, Held},
 };
+
+use self::{connection::Connection, held::Data, run::Run, state::Shared};
 use crate::{
     Running,
     autoscale::{Autoscaler, Load},
 };
-use evenkeel_core::{ExecutorId, Group};
-use evenkeel_port::util::lock;
-use std::{
-    error::Error,
-    fmt,
-    future::poll_fn,
-    pin::pin,
-    sync::{Arc, Mutex},
-    task::Poll,
-    time::Duration,
+use evenkeel_core::{
+    ExecutorId, Group,
+    tasks::{Placement, Slot, TaskSpec},
 };
-use tokio::{
-    sync::{Notify, mpsc},
-    time::{Instant, sleep},
-};
+use std::{collections::BTreeSet, error::Error, fmt, sync::Arc};
+use tokio::sync::mpsc;
 
 const DEFAULT_MAX_ATTEMPTS: usize = 5;
-/// How long a task waits for the cluster to report why its executor has failed.
-const CAUSE_TIMEOUT: Duration = Duration::from_secs(10);
-const CAUSE_POLL_INTERVAL: Duration = Duration::from_millis(100);
-
-type BoxError = Box<dyn Error + Send + Sync>;
 
 /// Clones share the connections and the waiting tasks.
 pub struct Workers<C> {
     shared: Arc<Shared<C>>,
-    group: Option<Group>,
-    max_attempts: usize,
+    spec: TaskSpec,
+    /// The data that each task needs.
+    needs: Arc<[Data]>,
 }
 
 impl<C: Send + 'static> Workers<C> {
@@ -59,16 +50,19 @@ impl<C: Send + 'static> Workers<C> {
         let events = std::mem::replace(&mut fleet.events.receiver, forwarded);
         let mut handle = fleet.handle.clone();
         handle._alive = None;
-        let shared = Arc::new(Shared {
-            state: Mutex::new(State::new(handle.clone())),
-            connected: Notify::new(),
-            activity: Activity::default(),
-        });
-        tokio::spawn(monitor::run(shared.clone(), handle, events, forward));
+        let (release, releases) = mpsc::unbounded_channel();
+        let shared = Arc::new(Shared::new(handle, release));
+        tokio::spawn(monitor::run(shared.clone(), events, forward, releases));
+        let spec = TaskSpec {
+            group: None,
+            placement: Placement::Anywhere,
+            needs: Arc::default(),
+            max_attempts: DEFAULT_MAX_ATTEMPTS,
+        };
         Self {
             shared,
-            group: None,
-            max_attempts: DEFAULT_MAX_ATTEMPTS,
+            spec,
+            needs: Arc::default(),
         }
     }
 }
@@ -87,20 +81,35 @@ impl<C> Workers<C> {
     /// dropped, and its task runs again. The connection of an executor that is unknown or is being
     /// deleted is dropped too.
     pub fn add_slot(&self, executor: ExecutorId, slot: u16, connection: C) {
-        lock(&self.shared.state).add_slot(executor, slot, connection);
+        self.shared.update(|state| {
+            let number = slot;
+            state.put_connection(Slot { executor, number }, Connection::new(connection));
+            state.scheduler.connect(executor, slot);
+            state.lookups.insert(executor);
+        });
         self.shared.connected.notify_one();
     }
 
     /// Adds a client that carries up to `slots` tasks at a time (at least 1), such as a gRPC client.
     /// It replaces all of the executor's connections.
     ///
-    /// Each slot gets a clone. A canceled task drops only that clone, so the client must stay usable
-    /// if a request is dropped midway.
+    /// Each slot gets a clone. A task that fails or is canceled drops only that clone, so the client
+    /// must stay usable if a request is dropped midway, and must reconnect by itself. After an error,
+    /// the executor gets no tasks for a second, and twice as long after each further one. It is
+    /// replaced after four consecutive errors.
     pub fn add_shared(&self, executor: ExecutorId, slots: u16, client: C)
     where
         C: Clone,
     {
-        lock(&self.shared.state).add_shared(executor, slots.max(1), client);
+        let connections = Vec::from_iter((0..slots.max(1)).map(|_| Connection::shared(&client)));
+        self.shared.update(|state| {
+            state.drop_connections(executor);
+            for (connection, number) in connections.into_iter().zip(0..=u16::MAX) {
+                state.put_connection(Slot { executor, number }, connection);
+            }
+            state.scheduler.connect_shared(executor, slots);
+            state.lookups.insert(executor);
+        });
         self.shared.connected.notify_one();
     }
 
@@ -108,39 +117,92 @@ impl<C> Workers<C> {
     /// any group.
     #[must_use]
     pub fn group(&self, group: impl Into<Group>) -> Self {
-        Self {
-            group: Some(group.into()),
-            ..self.clone()
-        }
+        let mut workers = self.clone();
+        workers.spec.group = Some(group.into());
+        workers
     }
 
-    /// Returns a clone that tries each task at most this many times (at least 1). The default is 5.
+    /// Returns a clone whose tasks fail after this many attempts (at least 1). The default is 5.
+    ///
+    /// A task's first 20 disruptions, such as evictions, use up no attempt. If other tasks may have
+    /// caused its last failure, it runs once more, alone. So even a limit of 1 allows repeats.
     #[must_use]
     pub fn max_attempts(&self, attempts: usize) -> Self {
-        Self {
-            max_attempts: attempts,
-            ..self.clone()
-        }
+        let mut workers = self.clone();
+        workers.spec.max_attempts = attempts;
+        workers
     }
 
-    /// Waits for a free slot, and calls `task` with its connection. Tasks get slots in the order in
-    /// which their futures were first polled.
+    /// Returns a clone whose tasks also need this data, wherever they run. The clone and its tasks
+    /// keep the data's executors.
     ///
-    /// If `task` returns an error, its connection has failed. If it does so, or its executor is lost,
-    /// a clone of `task` runs in another slot. **A task may therefore run more than once, even at the
-    /// same time.** To return an error of the task itself, which is not retried, return `Ok(Err(…))`.
+    /// If any of the data is lost, the tasks fail with [`TaskErrorKind::DataLost`] instead of starting
+    /// an attempt. An attempt on another executor continues, because it may have read the data.
     ///
-    /// The first retry is immediate. Each further one, and the final error, waits up to 10 seconds for
-    /// the cluster to report why the executor has failed.
+    /// # Panics
+    /// Panics if the data comes from the `Workers` of another fleet.
+    #[must_use]
+    pub fn needing<'a, T: 'a>(&self, data: impl IntoIterator<Item = &'a Held<T>>) -> Self {
+        let added = data.into_iter().map(|held| self.own(held).clone());
+        let mut workers = self.clone();
+        workers.needs = self.needs.iter().cloned().chain(added).collect();
+        let executors = workers.needs.iter().map(|data| data.holder.executor);
+        workers.spec.needs = BTreeSet::from_iter(executors).into_iter().collect();
+        workers
+    }
+
+    /// Returns a clone whose tasks [need](Self::needing) this data, and run only on its executor,
+    /// even while that is leaving.
+    ///
+    /// # Panics
+    /// Panics if the data comes from the `Workers` of another fleet.
+    #[must_use]
+    pub fn on<T>(&self, data: &Held<T>) -> Self {
+        let mut workers = self.needing([data]);
+        workers.spec.placement = Placement::Require(data.executor());
+        workers
+    }
+
+    /// Returns a clone whose tasks prefer the executor of this data, unless that is leaving. Another
+    /// executor takes such a task if it has a free slot, and no task prefers it. This neither keeps
+    /// nor [needs](Self::needing) the data.
+    ///
+    /// # Panics
+    /// Panics if the data comes from the `Workers` of another fleet.
+    #[must_use]
+    pub fn near<T>(&self, data: &Held<T>) -> Self {
+        let mut workers = self.clone();
+        workers.spec.placement = Placement::Prefer(self.own(data).holder.executor);
+        workers
+    }
+
+    fn own<'a, T>(&self, held: &'a Held<T>) -> &'a Data {
+        let is_own = (held.data.holder.releases).same_channel(&self.shared.releases);
+        assert!(is_own, "the data belongs to another `Workers`");
+        &held.data
+    }
+
+    /// Waits for a free slot, and calls `task` with its connection. Tasks get the slots that they can
+    /// use in the order in which their futures were first polled.
+    ///
+    /// If `task` returns an error, its connection has failed, unless the error is a [`RequestError`].
+    /// After either, or if its executor is lost, a clone of `task` runs again, preferably on another
+    /// executor. **A task may therefore run more than once, even at the same time.** To return an
+    /// error of the task itself, which is not retried, return `Ok(Err(…))`.
+    ///
+    /// A task that was on a crashed executor shares none with another such task, and runs alone after
+    /// a second crash. The first retry is immediate. Each further one, and the final error, waits up
+    /// to 10 seconds for the cluster to report why the executor has failed.
     ///
     /// # Cancellation
     /// Dropping the future cancels the task. If it has started, its connection is dropped, because a
     /// message may be incomplete. The executor is replaced unless it reconnects within 5 seconds.
     ///
     /// # Errors
-    /// Fails if every attempt has failed, if the fleet shuts down, or if the group does not exist or
-    /// has no executors and [cannot get any](TaskErrorKind::Blocked). The task keeps waiting while the
-    /// target is 0, a quota is full, or nodes are lacking.
+    /// Fails if the task has used up its [attempts](Self::max_attempts) or [needs](Self::needing) lost
+    /// data, if the fleet shuts down, or if the group does not exist or has no executors and
+    /// [cannot get any](TaskErrorKind::Blocked). The task keeps waiting while the target is 0, a quota
+    /// is full, or nodes are lacking.
     pub fn run<F, R, E>(
         &self,
         task: F,
@@ -150,111 +212,66 @@ impl<C> Workers<C> {
         F: AsyncFnOnce(&mut C) -> Result<R, E> + Clone,
         E: Into<Box<dyn Error + Send + Sync>>,
     {
-        self.clone().run_attempts(task)
+        let workers = self.clone();
+        async move {
+            let run = Run::submit(&workers.shared, workers.spec);
+            Ok(run.finish(task, &workers.needs, false).await?.0)
+        }
     }
 
-    async fn run_attempts<F, R, E>(self, task: F) -> Result<R, TaskError>
+    /// Like [`run`](Self::run), for a task that leaves data on its executor. The returned value stands
+    /// for that data, and keeps the executor while it lives.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`run`](Self::run).
+    pub fn run_and_hold<F, R, E>(
+        &self,
+        task: F,
+    ) -> impl Future<Output = Result<Held<R>, TaskError>> + use<C, F, R, E>
     where
         F: AsyncFnOnce(&mut C) -> Result<R, E> + Clone,
-        E: Into<BoxError>,
+        E: Into<Box<dyn Error + Send + Sync>>,
     {
-        let state = &self.shared.state;
-        let ticket = lock(state).next_ticket();
-        let _cancel = CancelOnDrop {
-            shared: &self.shared,
-            ticket,
-        };
-        let mut failures: Vec<(Attempt, PendingCause)> = Vec::new();
-        let kind = loop {
-            lock(state).enqueue(ticket, self.group.clone());
-            self.shared.activity.report();
-            let (executor, mut connection) =
-                match poll_fn(|cx| lock(state).poll_start(ticket, cx)).await {
-                    Ok(assigned) => assigned,
-                    Err(kind) => break kind,
-                };
-            let started = Instant::now();
-            let outcome = {
-                let mut running = pin!(task.clone()(&mut connection));
-                poll_fn(|cx| match running.as_mut().poll(cx) {
-                    Poll::Ready(result) => Poll::Ready(Ok(result.map_err(Into::<BoxError>::into))),
-                    Poll::Pending => lock(state).poll_interruption(ticket, cx).map(Err),
-                })
-                .await
-            };
-            let (error, cause) = match outcome {
-                Ok(Ok(result)) => {
-                    lock(state).complete(ticket, connection, started.elapsed());
-                    return Ok(result);
-                }
-                Ok(Err(error)) => (Some(error), None),
-                Err(Interruption::Lost(cause)) => (None, Some(cause)),
-                Err(Interruption::Reconnected) => (Some("it has reconnected".into()), None),
-                Err(Interruption::Ended) => break TaskErrorKind::Ended,
-            };
-            let reason = error.as_ref().map(ToString::to_string).unwrap_or_default();
-            let pending = lock(state).fail(ticket, &reason);
-            self.shared.activity.report();
-            drop(connection);
-            let attempt = Attempt {
-                executor,
-                error,
-                cause,
-            };
-            failures.push((attempt, pending.clone()));
-            // Executors often fail together. Without this wait, one task could spend all its attempts
-            // on dead connections before the cluster reports any loss.
-            let is_last = failures.len() >= self.max_attempts;
-            if is_last || failures.len() > 1 {
-                wait_for(&pending).await;
-            }
-            if is_last {
-                break TaskErrorKind::AttemptsExhausted;
-            }
-        };
-        let attempts = failures.into_iter().map(|(attempt, pending)| Attempt {
-            cause: attempt.cause.or_else(|| pending.get().cloned().flatten()),
-            ..attempt
-        });
-        let attempts = attempts.collect();
-        Err(TaskError { kind, attempts })
+        let workers = self.clone();
+        async move {
+            let run = Run::submit(&workers.shared, workers.spec);
+            let (value, data) = run.finish(task, &workers.needs, true).await?;
+            let data = data.expect("the task leaves data");
+            Ok(Held { value, data })
+        }
     }
 
     /// Lets `autoscaler` set the target of `group` from its [load](Self::load), until the fleet ends:
     /// four times per second, and down to every 2 seconds while nothing changes. This
     /// replaces the group's previous autoscaler.
+    ///
+    /// A task that can run in any group counts for the first group by name that has capacity. If that
+    /// gets no executor for a minute, the task counts for the next one too. A task that was on a
+    /// crashed executor counts as a whole executor.
     pub fn autoscale(&self, group: impl Into<Group>, autoscaler: Autoscaler) {
-        lock(&self.shared.state)
-            .queues
-            .set_autoscaler(group.into(), autoscaler);
+        let group = group.into();
+        (self.shared).with(|state| state.autoscalers.set(group, autoscaler));
         self.shared.activity.report();
     }
 
-    /// Returns the tasks that run or wait. After [`group`](Self::group), it counts those that run in
-    /// that group, or wait and could run there. The durations are those since the load was last zero.
+    /// Returns the tasks that run or wait, apart from those that wait for [one executor](Self::on).
+    /// After [`group`](Self::group), it counts those that run in that group, or wait and could run
+    /// there. The durations are those since the load was last zero.
     #[must_use]
     pub fn load(&self) -> Load {
-        lock(&self.shared.state).queues.load(self.group.as_ref())
-    }
-}
-
-async fn wait_for(pending: &PendingCause) {
-    let deadline = Instant::now() + CAUSE_TIMEOUT;
-    while pending.get().is_none() && Instant::now() < deadline {
-        sleep(CAUSE_POLL_INTERVAL).await;
-    }
-}
-
-/// Removes a task from the state when its future ends or is dropped.
-struct CancelOnDrop<'a, C> {
-    shared: &'a Shared<C>,
-    ticket: Ticket,
-}
-
-impl<C> Drop for CancelOnDrop<'_, C> {
-    fn drop(&mut self) {
-        lock(&self.shared.state).cancel(self.ticket);
-        self.shared.activity.report();
+        let group = self.spec.group.as_ref();
+        self.shared.with(|state| {
+            let (scheduler, demand) = (&state.scheduler, state.scheduler.demand(group));
+            Load {
+                running: demand.running,
+                waiting: match group {
+                    Some(_) => demand.waiting + scheduler.demand(None).waiting,
+                    None => scheduler.waiting().map(|(_, tasks)| tasks).sum(),
+                },
+                done: demand.done,
+                took: demand.took,
+            }
+        })
     }
 }
 
@@ -262,8 +279,8 @@ impl<C> Clone for Workers<C> {
     fn clone(&self) -> Self {
         Self {
             shared: self.shared.clone(),
-            group: self.group.clone(),
-            max_attempts: self.max_attempts,
+            spec: self.spec.clone(),
+            needs: self.needs.clone(),
         }
     }
 }
@@ -271,8 +288,9 @@ impl<C> Clone for Workers<C> {
 impl<C> fmt::Debug for Workers<C> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Workers")
-            .field("group", &self.group)
-            .field("max_attempts", &self.max_attempts)
+            .field("group", &self.spec.group)
+            .field("placement", &self.spec.placement)
+            .field("max_attempts", &self.spec.max_attempts)
             .finish_non_exhaustive()
     }
 }

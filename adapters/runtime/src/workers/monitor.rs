@@ -1,26 +1,18 @@
-//! The background task that applies a fleet's events and status to the state of [`Workers`](super::Workers).
+//! The background task that passes a fleet's events and the time to the scheduler.
 
-use super::{error::TaskErrorKind, state::State};
-use crate::{Event, Handle};
-use evenkeel_core::{
-    Group, Status, Time,
-    input::Shutdown,
-    output::Notice,
-    plan::{Class, Finding, GroupStatus},
+use super::{
+    blocked::{reject_blocked_tasks, target_of},
+    state::{Shared, State},
 };
-use evenkeel_port::util::lock;
+use crate::Event;
+use evenkeel_core::{ExecutorId, Time, input::Shutdown, output::Notice, plan::Finding};
 use std::{
-    sync::{
-        Arc, Mutex,
-        atomic::{AtomicBool, Ordering},
-    },
+    collections::BTreeMap,
+    sync::{Arc, atomic::Ordering},
     time::Duration,
 };
 use tokio::{
-    sync::{
-        Notify,
-        mpsc::{UnboundedReceiver, UnboundedSender},
-    },
+    sync::mpsc::{UnboundedReceiver, UnboundedSender},
     time::{Instant, sleep_until},
 };
 
@@ -31,60 +23,38 @@ const TICK: Duration = Duration::from_millis(250);
 const QUIET_FRACTION: u32 = 8;
 const MAX_TICK: Duration = Duration::from_secs(2);
 
-/// The state that the monitor shares with every clone of [`Workers`](super::Workers).
-pub(super) struct Shared<C> {
-    pub state: Mutex<State<C>>,
-    /// Wakes the monitor to look up the executors that have connected.
-    pub connected: Notify,
-    pub activity: Activity,
-}
-
-/// Tells the monitor about changes of the tasks. It wakes the monitor at most once per tick.
-#[derive(Default)]
-pub(super) struct Activity {
-    is_reported: AtomicBool,
-    wake: Notify,
-}
-
-impl Activity {
-    pub fn report(&self) {
-        if !self.is_reported.swap(true, Ordering::AcqRel) {
-            self.wake.notify_one();
-        }
-    }
-}
-
 /// Runs until the fleet ends, and passes each event on to `forward`.
 pub(super) async fn run<C>(
     shared: Arc<Shared<C>>,
-    handle: Handle,
     mut events: UnboundedReceiver<Event>,
     forward: UnboundedSender<Event>,
+    mut releases: UnboundedReceiver<ExecutorId>,
 ) {
-    let state = &shared.state;
     let mut last_change = Instant::now();
     let mut next_tick = last_change + TICK;
     loop {
         tokio::select! {
             biased;
             () = sleep_until(next_tick) => {
-                shared.activity.is_reported.swap(false, Ordering::AcqRel);
-                lock(state).settle();
-                autoscale(state, &handle);
-                reject_blocked_tasks(state, &handle).await;
+                let deadline = tick(&shared).await;
                 let interval = last_change.elapsed() / QUIET_FRACTION;
                 next_tick = Instant::now() + interval.clamp(TICK, MAX_TICK);
+                next_tick = deadline.map_or(next_tick, |deadline| deadline.min(next_tick));
             }
             event = events.recv() => {
                 let Some(event) = event else {
-                    return lock(state).close();
+                    return shared.update(|state| state.scheduler.close());
                 };
                 // This comes first, so that the losses of a shutdown are not failed attempts.
-                follow_shutdown(state, &handle);
+                follow_shutdown(&shared);
                 if let Event::Notice(notice) = &event {
-                    on_notice(&mut lock(state), notice);
+                    shared.update(|state| on_notice(state, notice));
                 }
                 let _ = forward.send(event);
+                shared.activity.report();
+            }
+            Some(executor) = releases.recv() => {
+                shared.update(|state| state.release_holder(executor));
                 shared.activity.report();
             }
             () = shared.connected.notified() => shared.activity.report(),
@@ -93,120 +63,93 @@ pub(super) async fn run<C>(
                 next_tick = next_tick.min(last_change + TICK);
             }
         }
-        follow_shutdown(state, &handle);
+        follow_shutdown(&shared);
         if events.is_empty() {
-            look_up(state, &handle).await;
+            look_up(&shared).await;
         }
     }
 }
 
+/// Does the periodic work, and returns the scheduler's next deadline. One that is set later is further
+/// away than the tick that its activity causes.
+async fn tick<C>(shared: &Shared<C>) -> Option<Instant> {
+    shared.activity.is_reported.swap(false, Ordering::AcqRel);
+    shared.update(|state| state.scheduler.tick());
+    autoscale(shared);
+    reject_blocked_tasks(shared).await;
+    let deadline = shared.with(|state| state.scheduler.wake_at())?;
+    shared.handle.clock.instant_of(deadline)
+}
+
 fn on_notice<C>(state: &mut State<C>, notice: &Notice) {
+    let scheduler = &mut state.scheduler;
     match notice {
-        Notice::Drain { executor, .. } if state.knows(*executor) => state.on_drain(*executor),
-        Notice::Started { executor, .. } if !state.knows(*executor) => {}
+        Notice::Drain {
+            executor, deadline, ..
+        } if scheduler.knows(*executor) => scheduler.on_drain(*executor, *deadline),
+        Notice::Started { executor, .. } if !scheduler.knows(*executor) => {}
         Notice::Started { executor, .. } | Notice::Drain { executor, .. } => {
             state.lookups.insert(*executor);
         }
-        Notice::Raised(Finding::NodeUnreachable(executor)) => state.on_unreachable(*executor),
-        Notice::Refuse { executor } => state.on_refused(*executor),
+        Notice::Raised(Finding::NodeUnreachable(executor)) => scheduler.on_unreachable(*executor),
+        Notice::Refuse { executor } => scheduler.on_refused(*executor),
         Notice::Lost {
             executor, cause, ..
-        } => state.on_lost(*executor, cause),
+        } => scheduler.on_lost(*executor, cause),
         _ => {}
     }
 }
 
-fn follow_shutdown<C>(state: &Mutex<State<C>>, handle: &Handle) {
-    match handle.requested_shutdown() {
-        Some(Shutdown::Drain) => lock(state).stop_accepting_tasks(),
-        Some(Shutdown::Delete | Shutdown::Leave) => lock(state).close(),
+fn follow_shutdown<C>(shared: &Shared<C>) {
+    match shared.handle.requested_shutdown() {
+        Some(Shutdown::Drain) => shared.update(|state| state.scheduler.stop()),
+        Some(Shutdown::Delete | Shutdown::Leave) => shared.update(|state| state.scheduler.close()),
         None => {}
     }
 }
 
 /// Finds the groups of new executors, which often connect before their `Started` notice, and confirms
 /// the drains of executors that have never connected.
-async fn look_up<C>(state: &Mutex<State<C>>, handle: &Handle) {
-    let ids = std::mem::take(&mut lock(state).lookups);
+async fn look_up<C>(shared: &Shared<C>) {
+    let ids = shared.with(|state| std::mem::take(&mut state.lookups));
     if ids.is_empty() {
         return;
     }
-    let Ok(snapshot) = handle.snapshot().await else {
+    let Ok(snapshot) = shared.handle.snapshot().await else {
         return;
     };
-    let mut state = lock(state);
-    for id in ids {
-        // For any other executor, the notice `Started`, `Refuse` or `Lost` follows.
-        let Some(executor) = snapshot.executor(id).filter(|it| !it.has_ended()) else {
-            continue;
-        };
-        let is_leaving = executor.leaves_by().is_some();
-        state.on_accepted(id, executor.group(), is_leaving);
-        // A registered executor that is unknown here gets its tasks from other code.
-        if is_leaving && !executor.is_registered() {
-            let _ = handle.drained(id);
+    shared.update(|state| {
+        for id in ids {
+            // For any other executor, the notice `Started`, `Refuse` or `Lost` follows.
+            let Some(executor) = snapshot.executor(id).filter(|it| !it.has_ended()) else {
+                continue;
+            };
+            if executor.leaves_by().is_some() {
+                // A registered executor that is unknown here gets its tasks from other code.
+                if !state.scheduler.knows(id) && !executor.is_registered() {
+                    let _ = shared.handle.drained(id);
+                }
+                state.scheduler.on_drain(id, Time::NEVER);
+            }
+            (state.scheduler).on_accepted(id, executor.group(), executor.node());
         }
-    }
+    });
 }
 
-fn autoscale<C>(state: &Mutex<State<C>>, handle: &Handle) {
-    let targets = lock(state).queues.targets(handle.now());
+fn autoscale<C>(shared: &Shared<C>) {
+    let (handle, now) = (&shared.handle, shared.handle.now());
+    let groups = shared.with(|state| Vec::from_iter(state.autoscalers.groups().cloned()));
+    let current = groups
+        .iter()
+        .filter_map(|it| Some((it, target_of(handle, it)?)));
+    let current = BTreeMap::from_iter(current);
+    let targets = shared.with(|state| {
+        (state.autoscalers).targets(now, &state.scheduler, |group| current.contains_key(group))
+    });
     for (group, target) in targets {
         // An unchanged target is skipped, because every call of `scale` is recorded.
-        if target_of(handle, &group).is_some_and(|current| current != target) {
+        if current[&group] != target {
             let _ = handle.scale(group, target);
         }
     }
-}
-
-fn target_of(handle: &Handle, group: &Group) -> Option<u64> {
-    let desired = lock(&handle.desired);
-    desired.groups.get(group).map(|group| group.target)
-}
-
-/// Fails the tasks that wait for a group that does not exist, or that will get no executors.
-async fn reject_blocked_tasks<C>(state: &Mutex<State<C>>, handle: &Handle) {
-    let queues = lock(state).queues.with_waiting_tasks();
-    for group in queues {
-        let kind = match &group {
-            Some(group) if target_of(handle, group).is_none() => {
-                Some(TaskErrorKind::NoSuchGroup(group.clone()))
-            }
-            group => permanent_block(handle, group.as_ref()).await,
-        };
-        if let Some(kind) = kind {
-            lock(state).reject(group.as_ref(), &kind);
-        }
-    }
-}
-
-/// Returns the block of `group` or, for `None`, that of the first group if all with a target have one.
-async fn permanent_block(handle: &Handle, group: Option<&Group>) -> Option<TaskErrorKind> {
-    let is_selected = |name: &Group| group.is_none_or(|group| group == name);
-    // The full status is too costly to read while the queue has executors.
-    let has_pods = |status: &Status| {
-        let has_pods = |it: &GroupStatus| {
-            it.counting > it.by_class.get(&Class::Requested).copied().unwrap_or(0)
-        };
-        let mut groups = status.groups.iter();
-        groups.any(|(name, status)| is_selected(name) && has_pods(status))
-    };
-    if has_pods(&handle.status.get()) {
-        return None;
-    }
-    let groups = handle.fleet_status().await.groups.into_iter();
-    let groups = groups.filter(|(name, view)| is_selected(name) && view.desired > 0);
-    let blocks = groups.map(|(group, view)| {
-        view.blocked.as_ref()?;
-        // With this time, a failed probe is no obstacle, so only permanent ones remain.
-        let blocked = handle
-            .pending_reasons
-            .obstacle(&group, &view, Time::NEVER)?;
-        Some(TaskErrorKind::Blocked {
-            group,
-            reason: blocked.reason,
-            message: blocked.message,
-        })
-    });
-    blocks.collect::<Option<Vec<_>>>()?.into_iter().next()
 }

@@ -96,6 +96,11 @@ impl Startup {
         backoff.is_some_and(|backoff| backoff.probe == Some(id))
     }
 
+    /// Returns whether the backoff continues although a probe has ended.
+    pub fn has_failed_probe(&self) -> bool {
+        (self.backoff).is_some_and(|it| it.probes > u32::from(it.probe.is_some()))
+    }
+
     pub fn record_failure(&mut self, failing: &FailureConfig, now: Time, id: ExecutorId) {
         if self.backoff.is_some() {
             return self.end_probe(id);

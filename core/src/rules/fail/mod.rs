@@ -66,8 +66,9 @@ impl<S: Scope> Reducer<'_, S> {
         {
             return;
         }
-        let on_failing_node = self.count_node_failure(executor, cause);
-        let is_exempt = !executor.policy(self.config).counts_failures();
+        // A task that fails on one executor after another is to blame, so it counts only once.
+        let on_failing_node = !executor.runs_suspect && self.count_node_failure(executor, cause);
+        let is_exempt = executor.runs_suspect || !executor.policy(self.config).counts_failures();
         if cause.is_failure() {
             self.count_failure(&group, cause, on_failing_node || is_exempt);
             self.remember_failure(id, executor, cause);

@@ -3,6 +3,7 @@
 
 use crate::{
     config::{Config, EngineMode},
+    observed::TaskReport,
     output::Cause,
     snapshot::{Executor, Reducer, Scope, Snapshot},
     types::{ExecutorId, Span, Time},
@@ -134,6 +135,14 @@ impl<S: Scope> Reducer<'_, S> {
 }
 
 impl Reducer<'_> {
+    /// Applies a report about an executor's tasks. One that has completed a task has worked.
+    pub(crate) fn apply_task_report(&mut self, id: ExecutorId, report: TaskReport) {
+        self.change(id, |reducer, executor| match report {
+            TaskReport::Completed => reducer.record_work_of(executor),
+            TaskReport::Suspect(is_suspect) => executor.runs_suspect = is_suspect,
+        });
+    }
+
     /// Checks the candidates whose time has come. This needs a wake-up only during a halt.
     /// Otherwise only a failure depends on the result, and a failure is an input.
     pub(crate) fn advance_track_record(&mut self) {

@@ -30,7 +30,7 @@ pub(crate) struct RollIndex {
     pub unassigned: OrdSet<ExecutorId>,
     /// The keys of `active` whose replacement is available or queued.
     advanced: OrdSet<ExecutorId>,
-    /// The ready, outdated executors that are not in `active`, in the order of their replacement.
+    /// The executors that need a replacement and are not in `active`, in the order of their turns.
     queue: OrdSet<Rank>,
     ranks: OrdMap<ExecutorId, Rank>,
 }
@@ -154,9 +154,7 @@ impl RollIndex {
     }
 
     fn update_rank(&mut self, config: &Config, executors: &Executors, id: ExecutorId) {
-        let is_waiting = |it: &&Executor| {
-            it.outdated && it.counts() && it.is_ready(config) && !self.involves(id)
-        };
+        let is_waiting = |it: &&Executor| it.needs_replacement(config) && !self.involves(id);
         let rank = executors.get(&id).filter(is_waiting).map(|executor| {
             let rank = policy_rank(&config.group(&executor.group).roll, id, executor);
             (!executor.is_replaced_first(config), rank)

@@ -50,6 +50,21 @@ impl Executor {
             && (self.ready_since().is_none() || unregistered)
     }
 
+    /// Returns whether the executor has a node, but has not become ready. Its template may be the
+    /// reason, so a rollout does not wait for that. GROW-6 handles a self-reporting worker.
+    pub fn is_still_starting(&self, config: &Config) -> bool {
+        config.replaces_unregistered_executors()
+            && !self.is_ready(config)
+            && self.is_on_node()
+            && !self.is_unreachable()
+            && !self.is_self_reporting(config)
+    }
+
+    /// Returns whether a rollout may start a replacement because the template is outdated.
+    pub fn needs_replacement(&self, config: &Config) -> bool {
+        self.outdated && self.counts() && (self.is_ready(config) || self.is_still_starting(config))
+    }
+
     /// Returns whether a rollout would wait for this executor forever, because its pod can never be
     /// Ready. An outdated executor is replaced anyway, and a service's containers restart.
     pub fn is_never_ready(&self, config: &Config) -> bool {

@@ -166,8 +166,10 @@ impl Planner<'_> {
             };
             let new = rolls.active[id].and_then(|new| snapshot.executors.get(&new));
             let replaced = new.map_or(spare > 0, |new| new.availability(config, now).is_ok());
+            // An adopted executor has had its replacement's whole startup to register again.
+            let is_unused = old.is_out_of_service(config) || old.is_still_starting(config);
             let can_go = match replaced {
-                true => is_above_floor || old.is_out_of_service(config) || !keeps_floor,
+                true => is_above_floor || is_unused || !keeps_floor,
                 false => is_above_floor && allowance.may_go_first(old),
             };
             let is_due = can_go || new.is_some_and(|new| self.should_release_early(new));
@@ -304,7 +306,7 @@ impl Planner<'_> {
         self.check_due(until, WakeReason::Roll)
     }
 
-    /// Picks up to `limit` outdated executors that have started but do not serve. They are replaced
+    /// Picks up to `limit` outdated executors that have a node but do not serve. They are replaced
     /// first, because the others cannot be released while these keep the group below its floor.
     fn pick_out_of_service(&self, summary: &GroupSummary<'_>, limit: usize) -> Vec<ExecutorId> {
         let (candidates, roll) = (

@@ -87,6 +87,9 @@ pub(crate) struct Executor {
     /// SHRINK-2: whether the engine's last report was that the executor is busy.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_busy: bool,
+    /// FAIL-1: whether the executor's only task has already failed on another executor.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub runs_suspect: bool,
 }
 
 /// NEXT: how an executor's template relates to the one that its group uses for new executors.
