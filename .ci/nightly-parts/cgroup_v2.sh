@@ -11,7 +11,7 @@ fi
 .ci/run assets
 node_available cgroup_v2 || exit 0
 cargo build --locked --workspace --bins
-export EVENKEEL_BIN=$PWD/target/debug/evenkeel EVENKEEL_WORDCOUNT=$PWD/target/debug/wordcount
+export EVENKEEL_BIN=$PWD/target/debug/evenkeel EVENKEEL_WORDCOUNT=$PWD/target/debug/wordcount EVENKEEL_SHUFFLE=$PWD/target/debug/shuffle
 
 step node cargo test --locked --workspace --test node
 bash .ci/parts/spark_on_node.sh allocator.test_memory_on_node.OversizedTask.test_python_job_survives_a_killed_worker

@@ -26,7 +26,8 @@ step runtime search_runtime
 step kube search_kube_cluster
 step jobs cargo run "${package[@]}" --profile search --example jobs 2000
 step network cargo run "${package[@]}" --profile search --example network 500
-step workers env WORKERS_SEEDS=2000 cargo test "${package[@]}" --profile search --test integration workers::
+step workers env WORKERS_SEEDS=10000 cargo test "${package[@]}" --profile search --test integration workers::
+step shuffle env SHUFFLE_SEEDS=2000 cargo test --locked -p shuffle --profile search --test simulation
 step wordcount env WORDCOUNT_SEEDS=1000 cargo test --locked -p wordcount --profile search --test simulation -- --nocapture
 step planted cargo test "${package[@]}" --profile search --test planted -- --ignored --nocapture
 step tokio-seed test_with_tokio_seed

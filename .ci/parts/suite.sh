@@ -3,7 +3,7 @@
 source .ci/lib/common.sh
 
 [ "$1" != chaos ] || install_packages faketime
-export EVENKEEL_WORDCOUNT=$PWD/target/debug/wordcount
+export EVENKEEL_WORDCOUNT=$PWD/target/debug/wordcount EVENKEEL_SHUFFLE=$PWD/target/debug/shuffle
 filter=()
 case $1 in
   operator) filter=(--skip differential::) ;;

@@ -61,6 +61,23 @@ fn no_executor_is_added_if_tasks_finish_before_it_starts() {
     assert_eq!(target(0, 0, 1), 0);
 }
 
+#[test]
+fn tasks_that_keep_running_raise_the_expected_duration() {
+    let mut autoscaler = Autoscaler::new(1).start_up(Span::seconds(30));
+    let mut target = |seconds: u64, done: u64| {
+        let took = Span::seconds(done);
+        let load = Load {
+            done,
+            took,
+            ..load(1, 9)
+        };
+        autoscaler.target(Time(seconds * 1000), load)
+    };
+    // While tasks of one second complete, one executor is enough.
+    assert_eq!([target(0, 1), target(60, 61)], [1, 1]);
+    assert_eq!([target(70, 61), target(120, 61)], [3, 10]);
+}
+
 /// Checks the definition: the target is the maximum demand at any time within the last `idle`.
 #[test]
 fn target_is_peak_demand_in_idle_window() {

@@ -34,6 +34,7 @@ mod ready;
 mod restricted_on_fake;
 mod rollouts_on_fake;
 mod running_tasks;
+mod scheduling;
 mod shutdown_on_fake;
 mod skip;
 mod stalls_on_fake;

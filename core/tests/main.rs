@@ -19,6 +19,7 @@ mod redact;
 mod reporting;
 mod retention;
 mod scenarios;
+mod scheduler;
 mod shutdown_limits;
 mod takeover;
 mod types;

@@ -314,6 +314,7 @@ impl<S: Scope> Reducer<'_, S> {
         due_at(executor.idle_expires_at(config), WakeReason::Idle);
         due_at(executor.without_task_at(config), WakeReason::Idle);
         due_at(executor.reporter_expires_at(config), WakeReason::Idle);
+        due_at(executor.reregistration_deadline(config), WakeReason::Roll);
         due_at(executor.resize_deadline(), WakeReason::Retry);
         due_at(executor.final_phase_deadline(config), WakeReason::Overdue);
         let retained_until = executor.retained_until().filter(|at| *at < Time::NEVER);

@@ -60,3 +60,12 @@ rollout-ignores-idle-reports:
     - file: core/src/rules/shrink/tasks.rs
       text: self.idle().is_some() && config.protects_tasks()
       becomes: self.idle().is_some() && config.protects_tasks() && !PLANTED
+
+unregistered-not-rolled:
+  rule: ROLL
+  what: an outdated executor that has never registered stays until its timeout
+  found-by: [scenarios]
+  edits:
+    - file: core/src/rules/roll/mod.rs
+      text: "&& config.replaces_unregistered_executors()"
+      becomes: "&& config.replaces_unregistered_executors() && !PLANTED"

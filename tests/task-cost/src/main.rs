@@ -4,10 +4,10 @@
 //! Everything runs on one thread in virtual time, so the real time includes the controller's work.
 
 use evenkeel::{
-    ExecutorId, FakeCluster, Fleet, PodTemplate, Shutdown, Workers,
+    ExecutorId, FakeCluster, Fleet, Held, PodTemplate, Shutdown, Workers,
     fake::{FaultProfile, World, WorldConfig},
 };
-use futures_util::{StreamExt, stream};
+use futures_util::{StreamExt, future::try_join_all, stream};
 use std::{
     convert::Infallible,
     error::Error,
@@ -30,8 +30,25 @@ enum Pattern {
     Bursts,
 }
 
-/// Runs a task that is pending once, through `workers` or directly.
-async fn task(workers: Option<&Workers<()>>) {
+/// How a task uses data on the executors.
+#[derive(Clone, Copy, Debug)]
+enum Placement {
+    Anywhere,
+    /// It leaves data, which is dropped at once.
+    Holding,
+    Preferring,
+    Requiring,
+}
+
+struct Engine {
+    workers: Workers<()>,
+    placement: Placement,
+    /// Data on each executor, if the placement needs it.
+    data: Vec<Held<()>>,
+}
+
+/// Runs a task that is pending once, through `engine` or directly.
+async fn task(engine: Option<&Engine>, number: usize) {
     let work = async |(): &mut ()| {
         let mut is_ready = false;
         std::future::poll_fn(|cx| match std::mem::replace(&mut is_ready, true) {
@@ -43,14 +60,21 @@ async fn task(workers: Option<&Workers<()>>) {
         })
         .await
     };
-    match workers {
-        Some(workers) => workers.run(work).await.expect("the task succeeds"),
-        None => work(&mut ()).await.expect("the task succeeds"),
-    }
+    let Some(engine) = engine else {
+        return work(&mut ()).await.expect("the task succeeds");
+    };
+    let (workers, data) = (&engine.workers, || &engine.data[number % engine.data.len()]);
+    let result = match engine.placement {
+        Placement::Anywhere => workers.run(work).await,
+        Placement::Holding => workers.run_and_hold(work).await.map(drop),
+        Placement::Preferring => workers.near(data()).run(work).await,
+        Placement::Requiring => workers.on(data()).run(work).await,
+    };
+    result.expect("the task succeeds");
 }
 
 /// Returns the real time per task, in microseconds.
-async fn measure(pattern: Pattern, executors: usize, workers: Option<&Workers<()>>) -> f64 {
+async fn measure(pattern: Pattern, executors: usize, engine: Option<&Engine>) -> f64 {
     let (batch, concurrency) = match pattern {
         Pattern::Sequential => (TASKS, 1),
         Pattern::Saturated => (TASKS, 2 * executors),
@@ -60,7 +84,7 @@ async fn measure(pattern: Pattern, executors: usize, workers: Option<&Workers<()
     for _ in 0..TASKS / batch {
         let tasks = stream::iter(0..batch);
         tasks
-            .for_each_concurrent(concurrency, |_| task(workers))
+            .for_each_concurrent(concurrency, |number| task(engine, number))
             .await;
         sleep(Duration::from_millis(300)).await;
     }
@@ -69,7 +93,10 @@ async fn measure(pattern: Pattern, executors: usize, workers: Option<&Workers<()
 
 #[tokio::main(flavor = "current_thread", start_paused = true)]
 async fn main() -> Result<(), Box<dyn Error>> {
-    println!("executors  sequential  saturated  bursts  (µs per task, median of {ROUNDS})");
+    use Placement::{Anywhere, Holding, Preferring, Requiring};
+    println!(
+        "executors  placement   sequential  saturated  bursts  (µs per task, median of {ROUNDS})"
+    );
     let mut slowest: f64 = 0.0;
     for executors in [10_u32, 10_000] {
         let profile = FaultProfile {
@@ -85,18 +112,32 @@ async fn main() -> Result<(), Box<dyn Error>> {
         (1..=executors).for_each(|sequence| workers.add(ExecutorId::new(1, sequence), ()));
         fleet.handle.wait_until_ready().await?;
         sleep(Duration::from_secs(1)).await;
-        print!("{executors:9}");
-        for pattern in [Pattern::Sequential, Pattern::Saturated, Pattern::Bursts] {
-            let mut added = Vec::new();
-            for _ in 0..ROUNDS {
-                let direct = measure(pattern, executors as usize, None).await;
-                added.push(measure(pattern, executors as usize, Some(&workers)).await - direct);
+        for placement in [Anywhere, Holding, Preferring, Requiring] {
+            let is_placed = matches!(placement, Preferring | Requiring);
+            let holds = (0..if is_placed { executors } else { 0 }).map(|_| {
+                workers.run_and_hold(async |()| {
+                    sleep(Duration::from_secs(1)).await;
+                    Ok::<(), Infallible>(())
+                })
+            });
+            let engine = Engine {
+                workers: workers.clone(),
+                placement,
+                data: try_join_all(holds).await?,
+            };
+            print!("{executors:9}  {:10}", format!("{placement:?}"));
+            for pattern in [Pattern::Sequential, Pattern::Saturated, Pattern::Bursts] {
+                let mut added = Vec::new();
+                for _ in 0..ROUNDS {
+                    let direct = measure(pattern, executors as usize, None).await;
+                    added.push(measure(pattern, executors as usize, Some(&engine)).await - direct);
+                }
+                added.sort_by(f64::total_cmp);
+                print!("{:10.2}", added[ROUNDS / 2]);
+                slowest = slowest.max(added[ROUNDS / 2]);
             }
-            added.sort_by(f64::total_cmp);
-            print!("{:10.2}", added[ROUNDS / 2]);
-            slowest = slowest.max(added[ROUNDS / 2]);
+            println!();
         }
-        println!();
         fleet.handle.shutdown(Shutdown::Leave)?;
         fleet.finished().await?;
     }

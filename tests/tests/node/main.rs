@@ -5,6 +5,7 @@
 
 mod fleets;
 mod lifetime;
+mod shuffle;
 mod traces;
 mod wordcount;
 
@@ -26,6 +27,9 @@ const CASES: &[(&str, Case)] = &[
         Box::pin(lifetime::driver_in_a_pod(cluster))
     }),
     ("wordcount", |cluster| Box::pin(wordcount::counts(cluster))),
+    ("shuffle", |cluster| {
+        Box::pin(shuffle::survives_losses(cluster))
+    }),
     ("lives_are_as_recorded", |cluster| {
         Box::pin(traces::match_recordings(cluster))
     }),
@@ -38,6 +42,7 @@ fn main() {
     run("node", CASES, ON_DEMAND, || {
         vec![
             ("EVENKEEL_BIN", binary().into()),
+            (shuffle::PROGRAM, shuffle::build().into()),
             (wordcount::PROGRAM, wordcount::build().into()),
         ]
     });

@@ -209,7 +209,7 @@ async fn next_workers(cluster: &Cluster, killed: &[(String, &str)]) -> Vec<Strin
 }
 
 /// Returns the shell command that injects `fault` into a worker.
-fn fault_command(fault: &str, worker: &str) -> String {
+pub fn fault_command(fault: &str, worker: &str) -> String {
     let process = format!("$(processes {worker} executor -n $NAMESPACE)");
     match fault {
         "killed" => format!("kill -9 {process}"),

@@ -13,6 +13,9 @@ use crate::{
     types::{ExecutorId, Group, Span, Time},
 };
 
+/// How long a rollout waits for an adopted executor to register again, and to report its tasks.
+const REREGISTRATION_TIMEOUT: Span = Span::seconds(30);
+
 impl Executor {
     /// Returns `Ok` if a rollout may rely on the executor: it has started successfully and its pod
     /// is Ready. With `engine: none`, the pod must have been Ready for `healthy_after`. Otherwise
@@ -50,19 +53,38 @@ impl Executor {
             && (self.ready_since().is_none() || unregistered)
     }
 
-    /// Returns whether the executor has a node, but has not become ready. Its template may be the
-    /// reason, so a rollout does not wait for that. GROW-6 handles a self-reporting worker.
-    pub fn is_still_starting(&self, config: &Config) -> bool {
-        config.replaces_unregistered_executors()
+    /// Returns whether the executor is outdated and has a node, but has not become ready. Its template
+    /// may be the reason, so a rollout does not wait for that. GROW-6 handles a self-reporting worker.
+    fn is_outdated_and_starting(&self, config: &Config) -> bool {
+        self.outdated
+            && config.replaces_unregistered_executors()
             && !self.is_ready(config)
             && self.is_on_node()
             && !self.is_unreachable()
             && !self.is_self_reporting(config)
     }
 
+    /// Returns until when a rollout waits for an adopted executor to register again.
+    pub fn reregistration_deadline(&self, config: &Config) -> Option<Time> {
+        let waits = self.adopted && self.is_outdated_and_starting(config) && !self.is_late;
+        Some(
+            self.seen()
+                .filter(|_| waits)?
+                .since
+                .after(REREGISTRATION_TIMEOUT),
+        )
+    }
+
+    /// Returns whether a rollout replaces the executor although it has not become ready.
+    pub fn is_replaced_unready(&self, config: &Config) -> bool {
+        self.is_outdated_and_starting(config) && (!self.adopted || self.is_late)
+    }
+
     /// Returns whether a rollout may start a replacement because the template is outdated.
     pub fn needs_replacement(&self, config: &Config) -> bool {
-        self.outdated && self.counts() && (self.is_ready(config) || self.is_still_starting(config))
+        self.outdated
+            && self.counts()
+            && (self.is_ready(config) || self.is_replaced_unready(config))
     }
 
     /// Returns whether a rollout would wait for this executor forever, because its pod can never be

@@ -166,8 +166,7 @@ impl Planner<'_> {
             };
             let new = rolls.active[id].and_then(|new| snapshot.executors.get(&new));
             let replaced = new.map_or(spare > 0, |new| new.availability(config, now).is_ok());
-            // An adopted executor has had its replacement's whole startup to register again.
-            let is_unused = old.is_out_of_service(config) || old.is_still_starting(config);
+            let is_unused = old.is_out_of_service(config) || old.is_replaced_unready(config);
             let can_go = match replaced {
                 true => is_above_floor || is_unused || !keeps_floor,
                 false => is_above_floor && allowance.may_go_first(old),

@@ -54,8 +54,7 @@ async fn driver(cluster: Arc<dyn Cluster>) -> Result<(), BoxError> {
         .group("square", 0, PodTemplate::from_image("worker:1")?)
         .group("double", 1, PodTemplate::from_image("worker:1")?)
         .start(cluster)?;
-    // A burst of faults can hit five attempts of one task.
-    let workers = Workers::new(&mut fleet).max_attempts(20);
+    let workers = Workers::new(&mut fleet);
     workers.autoscale("square", Autoscaler::new(SLOTS.into()).at_most(3));
     let registry = workers.clone();
     tokio::spawn(async move {
@@ -76,7 +75,6 @@ async fn driver(cluster: Arc<dyn Cluster>) -> Result<(), BoxError> {
 
 #[test]
 fn results_are_right_under_all_faults() {
-    let seeds = std::env::var("WORKERS_SEEDS").map_or(12, |it| it.parse().expect("a number"));
     let simulation = Simulation::new().driver(driver).worker(worker);
-    simulation.check(0..seeds);
+    println!("{}", simulation.check(super::seeds()));
 }
