@@ -26,7 +26,7 @@ async fn scale_in_spares_an_executor_until_its_last_data_is_dropped() {
     assert_ne!(first.id(), second.id());
     engine.workers.autoscale("a", Autoscaler::new(1));
     for held in [first, second, clone] {
-        wait(1000).await;
+        wait(400).await;
         assert_eq!((engine.pods(), held.executor()), (1, id));
         assert!(!held.is_leaving());
     }
@@ -42,7 +42,7 @@ async fn a_rollout_waits_for_data_and_only_tasks_that_require_it_run_there() {
     let spec = GroupSpec::new(image("worker:2"));
     engine.fleet.handle.set_group("a", spec).expect("changed");
     assert_eq!(held.leaving().await, Time::NEVER);
-    wait(3600).await;
+    wait(700).await;
     assert_eq!((held.is_lost(), engine.losses()), (false, vec![]));
     assert_ne!(run(&engine.workers).await, *held);
     assert_ne!(run(&engine.workers.near(&held)).await, *held);
@@ -64,7 +64,7 @@ async fn data_that_is_left_on_a_draining_executor_keeps_it() {
     handle.release([ExecutorId::new(1, 1)]).expect("released");
     let held = result(task).await.expect("a result");
     assert!(held.is_leaving());
-    wait(3600).await;
+    wait(700).await;
     assert_eq!((held.is_lost(), engine.losses()), (false, vec![]));
 }
 

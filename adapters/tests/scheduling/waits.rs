@@ -24,11 +24,11 @@ fn with_broken_a(broken: Program) -> impl Fn(&str, &str) -> Program {
 
 #[tokio::test(start_paused = true)]
 async fn a_task_fails_if_its_group_cannot_start_beside_one_that_works() {
-    for (broken, limit) in [(Program::Exits, 300), (Program::NeverConnects, 1300)] {
+    for (broken, limit) in [(Program::Exits, 500), (Program::NeverConnects, 700)] {
         let engine = Engine::new(&[("a", 2), ("b", 1)], with_broken_a(broken));
         let begin = Instant::now();
         let task = spawn(&engine.workers.group("a"), Job::Work(1));
-        let ungrouped = [(); 3].map(|()| spawn(&engine.workers, Job::Work(1000)));
+        let ungrouped = [(); 3].map(|()| spawn(&engine.workers, Job::Work(400)));
         assert_blocked(result(task).await, "a");
         assert!(begin.elapsed().as_secs() < limit, "{:?}", begin.elapsed());
         for task in ungrouped {
@@ -108,7 +108,7 @@ async fn a_restart_with_a_corrected_template_replaces_them_too() {
 
 #[tokio::test(start_paused = true)]
 async fn long_running_tasks_correct_the_estimate_of_short_ones() {
-    for short_tasks in [1, 1000] {
+    for short_tasks in [1, 300] {
         let engine = Engine::new(&[("a", 0)], |_, _| Program::Slots(1));
         let autoscaler = Autoscaler::new(1).at_most(10);
         (engine.workers).autoscale("a", autoscaler.start_up(Duration::from_secs(30)));

@@ -57,7 +57,7 @@ pub(crate) struct RemovalCandidates {
     /// SHRINK-2: idle executors, if the group has `scale_down: idle`. Ordered by lowest `keep`,
     /// then longest idle.
     pub idle: OrdSet<(i32, Time, ExecutorId)>,
-    /// ROLL: ready or starting executors that were created from an outdated template.
+    /// ROLL: ready or late executors that were created from an outdated template.
     pub outdated: OrdSet<ExecutorId>,
     /// ROLL: executors that count, were created from an outdated template, and do not serve.
     #[serde(default)]
@@ -314,7 +314,7 @@ impl<S: Scope> Reducer<'_, S> {
         due_at(executor.idle_expires_at(config), WakeReason::Idle);
         due_at(executor.without_task_at(config), WakeReason::Idle);
         due_at(executor.reporter_expires_at(config), WakeReason::Idle);
-        due_at(executor.reregistration_deadline(config), WakeReason::Roll);
+        due_at(executor.rollout_waits_until(config), WakeReason::Roll);
         due_at(executor.resize_deadline(), WakeReason::Retry);
         due_at(executor.final_phase_deadline(config), WakeReason::Overdue);
         let retained_until = executor.retained_until().filter(|at| *at < Time::NEVER);

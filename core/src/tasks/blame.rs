@@ -50,7 +50,8 @@ pub(super) struct Attempt {
 
 impl Attempt {
     fn is_excusable(&self) -> bool {
-        self.outcome == Outcome::Disrupted || self.outcome == Outcome::Survived && self.was_doubtful
+        self.outcome == Outcome::Disrupted
+            || self.was_doubtful && self.outcome != Outcome::Unaffected
     }
 
     fn may_be_crash(&self) -> bool {

@@ -236,9 +236,11 @@ impl Scheduler {
             return self.enter_lane(ticket, Lane::Reserved);
         }
         let (number, epoch) = executor.free.pop().expect("a slot is free");
-        // Each request of a shared client finds its own connection.
-        let current = executor.health.epoch;
-        let epoch = if executor.is_shared { current } else { epoch };
+        let (current, open) = (executor.health.epoch, &executor.health.open_attempts);
+        let (epoch, is_doubtful) = match executor.is_shared {
+            true => (current, open.iter().any(|(other, _)| *other != ticket)),
+            false => (epoch, epoch != current),
+        };
         task.phase = Phase::Assigned(Loan {
             slot: Slot {
                 executor: id,
@@ -246,7 +248,7 @@ impl Scheduler {
             },
             since: self.now,
             epoch,
-            is_doubtful: epoch != current,
+            is_doubtful,
         });
         let runs_suspect = executor.busy.is_empty() && task.history.has_failed_elsewhere(id);
         executor.busy.insert(number, ticket);

@@ -101,6 +101,14 @@ impl Scheduler {
         (health.error, health.resume_at, health.survived_at) = (None, None, None);
         health.is_overdue = false;
         let attempts = std::mem::take(&mut health.open_attempts);
+        // A failure that has spared the executor's other tasks was not caused by them.
+        if attempts.windows(2).all(|pair| pair[0].0 == pair[1].0) {
+            for (ticket, index) in &attempts {
+                if let Some(task) = self.tasks.get_mut(ticket) {
+                    task.history.0[*index].had_neighbors = false;
+                }
+            }
+        }
         self.set_outcome(id, &attempts, Outcome::Survived, None);
     }
 
@@ -112,7 +120,6 @@ impl Scheduler {
         outcome: Outcome,
         cause: Option<&Cause>,
     ) {
-        let is_one_task = attempts.windows(2).all(|pair| pair[0].0 == pair[1].0);
         let mut waiting = Vec::new();
         for &(ticket, index) in attempts {
             let Some(task) = self.tasks.get_mut(&ticket) else {
@@ -120,8 +127,6 @@ impl Scheduler {
             };
             let attempt = &mut task.history.0[index];
             (attempt.outcome, attempt.cause) = (outcome, cause.cloned());
-            // The failure has spared the executor's other tasks, so they have not caused it.
-            attempt.had_neighbors &= !(outcome == Outcome::Survived && is_one_task);
             if task.history.has_crashed() {
                 self.suspects.insert(ticket);
             }

@@ -4,13 +4,14 @@ use super::{Scheduler, Ticket, queue::Queue, task::Failure};
 use crate::{
     config::Config,
     input::LastFailure,
+    output::Cause,
     snapshot::Snapshot,
     types::{Group, Span, Time},
 };
 
-/// How long a task waits for a group whose executors fail to start. That covers two probes, so a
+/// How long a task waits for a group whose executors fail to start. That covers three probes, so a
 /// short outage of something that the executors depend on fails no task.
-const START_TIMEOUT: Span = Span::seconds(180);
+const START_TIMEOUT: Span = Span::seconds(300);
 /// How long a group is without executors before its tasks run on those that stay for their data.
 const LINGERING_AFTER: Span = Span::seconds(60);
 
@@ -38,7 +39,10 @@ impl Scheduler {
         let failure = startup.last_failure.as_deref()?;
         let at = failure.at?;
         let has_waited = self.queues.get(queue)?.empty_since.after(START_TIMEOUT) <= at;
-        (has_waited && startup.has_failed_probe()).then(|| (failure, at.before(START_TIMEOUT)))
+        // Two crashes can be chance, but two timeouts have each taken minutes.
+        let is_lasting = startup.has_failed_probe()
+            || startup.backoff.is_some() && failure.cause == Cause::StartTimeout;
+        (has_waited && is_lasting).then(|| (failure, at.before(START_TIMEOUT)))
     }
 
     /// Returns the time up to which a task must have been submitted to be rejected for a halt. If bad

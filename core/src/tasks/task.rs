@@ -80,7 +80,7 @@ pub(super) struct Loan {
     pub since: Time,
     /// The executor's epoch in which the connection last worked.
     pub epoch: u32,
-    /// Whether another connection of the executor had failed since then.
+    /// Whether another task's failure suggests that the connection is already broken.
     pub is_doubtful: bool,
 }
 

@@ -4,7 +4,7 @@ groups: {default: {target: 2}}
 steps:
 - expect: {create: [1, 2]}
 - pods: {1: running, 2: running}
-- advance: 30s
+- advance: 1m
 - template: {default: 1}
 - expect: {create: [3]}
 - pods: {3: running}

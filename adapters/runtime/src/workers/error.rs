@@ -23,7 +23,7 @@ pub struct TaskError {
 pub enum TaskErrorKind {
     /// The task has reached its [limit](super::Workers::max_attempts).
     AttemptsExhausted,
-    /// The group has no executors, and gets none: they have failed to start for 3 minutes of the
+    /// The group has no executors, and gets none: they have failed to start for 5 minutes of the
     /// task's wait, or the fleet has halted, has used up its budget, or lacks a permission.
     #[non_exhaustive]
     Blocked {

@@ -13,8 +13,9 @@ use crate::{
     types::{ExecutorId, Group, Span, Time},
 };
 
-/// How long a rollout waits for an adopted executor to register again, and to report its tasks.
-const REREGISTRATION_TIMEOUT: Span = Span::seconds(30);
+/// How long a rollout waits for an outdated executor to become ready. Its template may be the reason
+/// why it doesn't, but an adopted one may be about to register again and to report its tasks.
+const STARTUP_TIMEOUT: Span = Span::seconds(60);
 
 impl Executor {
     /// Returns `Ok` if a rollout may rely on the executor: it has started successfully and its pod
@@ -53,8 +54,8 @@ impl Executor {
             && (self.ready_since().is_none() || unregistered)
     }
 
-    /// Returns whether the executor is outdated and has a node, but has not become ready. Its template
-    /// may be the reason, so a rollout does not wait for that. GROW-6 handles a self-reporting worker.
+    /// Returns whether the executor is outdated and has a node, but has not become ready. GROW-6
+    /// handles a self-reporting worker.
     fn is_outdated_and_starting(&self, config: &Config) -> bool {
         self.outdated
             && config.replaces_unregistered_executors()
@@ -64,20 +65,15 @@ impl Executor {
             && !self.is_self_reporting(config)
     }
 
-    /// Returns until when a rollout waits for an adopted executor to register again.
-    pub fn reregistration_deadline(&self, config: &Config) -> Option<Time> {
-        let waits = self.adopted && self.is_outdated_and_starting(config) && !self.is_late;
-        Some(
-            self.seen()
-                .filter(|_| waits)?
-                .since
-                .after(REREGISTRATION_TIMEOUT),
-        )
+    /// Returns until when a rollout waits for the executor to become ready.
+    pub fn rollout_waits_until(&self, config: &Config) -> Option<Time> {
+        let waits = self.is_outdated_and_starting(config) && !self.is_late;
+        Some(self.seen().filter(|_| waits)?.since.after(STARTUP_TIMEOUT))
     }
 
     /// Returns whether a rollout replaces the executor although it has not become ready.
     pub fn is_replaced_unready(&self, config: &Config) -> bool {
-        self.is_outdated_and_starting(config) && (!self.adopted || self.is_late)
+        self.is_late && self.is_outdated_and_starting(config)
     }
 
     /// Returns whether a rollout may start a replacement because the template is outdated.

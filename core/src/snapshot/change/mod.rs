@@ -207,7 +207,7 @@ impl<S: Scope> Reducer<'_, S> {
             self.mark_healthy(id, executor);
         }
         self.inherit_task(executor);
-        let deadline = executor.reregistration_deadline(self.config);
+        let deadline = executor.rollout_waits_until(self.config);
         executor.is_late |= deadline.is_some_and(|at| at <= self.now);
         executor.apply_worker_transitions(self.config, self.now);
         let drain_ends_at = drain_ends_at(self.config, executor);

@@ -68,7 +68,7 @@ pub(crate) struct Executor {
     pub quick_exits: u8,
     /// ROLL: whether the executor was created from a template that the group no longer has.
     pub outdated: bool,
-    /// ROLL: whether the executor is adopted and outdated, and has not registered again in time.
+    /// ROLL: whether a rollout has stopped waiting for the executor to become ready.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_late: bool,
     /// SERVICE: whether the executor was already outdated when it was created.
