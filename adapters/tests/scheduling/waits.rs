@@ -1,7 +1,10 @@
 //! A task gets an executor or an error, and the autoscalers start what the tasks need.
 
 use super::*;
-use evenkeel::{Autoscaler, BlockedReason, GroupSpec, Shutdown, TaskErrorKind, fake::StartFault};
+use evenkeel::{
+    Autoscaler, BlockedReason, GroupSpec, Shutdown, TaskErrorKind,
+    fake::{Fault, StartFault},
+};
 use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::time::Instant;
 
@@ -35,6 +38,17 @@ async fn a_task_fails_if_its_group_cannot_start_beside_one_that_works() {
             result(task).await.expect("a result");
         }
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_task_fails_if_the_cluster_rejects_the_pods_of_its_group() {
+    let cluster = healthy_cluster();
+    cluster.world(|world| world.set_group_fault("a", Some(Fault::invalid("bad name"))));
+    let program = |_: &str, _: &str| Program::Slots(1);
+    let engine = Engine::on(cluster, Config::default(), &[("a", 0), ("b", 1)], program);
+    engine.workers.autoscale("a", Autoscaler::new(1));
+    let task = spawn(&engine.workers.group("a"), Job::Work(1));
+    assert_blocked(result(task).await, "a");
 }
 
 #[tokio::test(start_paused = true)]
@@ -104,6 +118,22 @@ async fn a_restart_with_a_corrected_template_replaces_them_too() {
     handle.scale("a", 3).expect("scaled");
     let ready = timeout(Duration::from_secs(120), handle.wait_until_ready()).await;
     ready.expect("no timeout").expect("ready");
+}
+
+#[tokio::test(start_paused = true)]
+async fn follow_confirms_the_drain_of_an_executor_that_never_connected() {
+    let cluster = healthy_cluster();
+    let fleet = start(&cluster, Config::default(), &[("a", 1)]);
+    let (mut autoscaler, id) = (Autoscaler::new(1), ExecutorId::new(1, 1));
+    wait(10).await;
+    fleet.handle.release([id]).expect("released");
+    for _ in 0..60 {
+        let needed = Default::default();
+        let followed = autoscaler.follow(&fleet.handle, "a", Default::default(), &needed);
+        followed.await.expect("the fleet runs");
+        wait(1).await;
+    }
+    assert!(cluster.world(|world| world.pod(&pod(id)).is_none()));
 }
 
 #[tokio::test(start_paused = true)]
