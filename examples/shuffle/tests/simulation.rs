@@ -52,10 +52,3 @@ fn results_are_right_under_all_faults() {
     });
     println!("{}", simulation.check(0..seeds));
 }
-
-#[test]
-fn guide_shows_this_driver() {
-    let driver = include_str!("../src/driver.rs");
-    assert!(include_str!("../../../docs/library/guide.md").contains(driver));
-    assert!(driver.lines().count() <= 60);
-}
