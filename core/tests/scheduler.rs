@@ -195,7 +195,7 @@ impl Runtime {
             self.execute_commands();
         }
         for _ in 0..self.tasks.len() + 5 {
-            self.advance(20);
+            self.advance(120);
             self.execute_commands();
             self.poll_all();
             for ticket in Vec::from_iter(self.tasks.keys().copied()) {

@@ -25,7 +25,7 @@ async fn neighbors_of_a_crashing_task_succeed() {
             }
             let error = result(culprit).await.expect_err("it always crashes");
             assert_eq!(error.kind, TaskErrorKind::AttemptsExhausted);
-            assert_eq!(error.attempts.len(), attempts.max(2));
+            assert_eq!(error.attempts.len(), attempts + 1);
         }
     }
 }
@@ -65,7 +65,9 @@ async fn a_steady_load_does_not_starve_a_task_that_must_run_alone() {
         );
     }
     let error = result(spawn(&engine.workers, Job::Crash(1))).await;
-    assert_eq!(error.expect_err("it always crashes").attempts.len(), 5);
+    // Up to two crashes among other tasks don't count.
+    let attempts = error.expect_err("it always crashes").attempts.len();
+    assert!((5..=7).contains(&attempts), "{attempts}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -88,6 +90,26 @@ async fn twenty_disruptions_use_up_no_attempt() {
         }
         assert_eq!(result(task).await.is_ok(), succeeds);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_timeout_is_excused_when_the_node_turns_out_to_be_lost() {
+    let engine = Engine::ready(1, Program::Slots(1)).await;
+    let first = ExecutorId::new(1, 1);
+    let task = engine.workers.max_attempts(1).run(async |client| {
+        if client.id == first {
+            engine.cluster.world(|world| {
+                let node = world
+                    .pod(&pod(first))
+                    .and_then(|it| it.spec.node_name.clone());
+                assert!(world.silence_node(&node.expect("the pod has a node")));
+            });
+            // A real executor on that node could not reconnect.
+            client.call(Job::Crash(0)).await?;
+        }
+        client.call(Job::Work(1)).await
+    });
+    assert_ne!(task.await.expect("a result"), first);
 }
 
 #[tokio::test(start_paused = true)]

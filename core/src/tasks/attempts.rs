@@ -15,6 +15,9 @@ use crate::{
 
 /// The delay after a failed request is this, doubled for each earlier failure.
 const REQUEST_BACKOFF: Span = Span::seconds(1);
+/// How long the final error waits for the executor's end. Kubernetes takes about a minute to notice a
+/// lost node, which would excuse the attempt.
+const FINAL_CAUSE_TIMEOUT: Span = Span::seconds(120);
 
 /// What a task's future does next.
 #[derive(Debug, PartialEq)]
@@ -51,7 +54,7 @@ impl Scheduler {
             submitted_at: self.now,
             phase: Phase::Detached,
             history: History::default(),
-            retry_at: self.now,
+            failed_at: self.now,
             reservation: None,
         };
         self.tasks.insert(ticket, Box::new(task));
@@ -174,15 +177,10 @@ impl Scheduler {
             || task.required().is_some()
             || executor.suspect == Some((ticket, Isolation::Alone))
             || executor.busy.len() == 1 && open.iter().all(|(other, _)| *other == ticket);
-        let earlier = u8::try_from(task.history.counted().count()).unwrap_or(u8::MAX);
-        let delay = match outcome {
-            Outcome::Unaffected => REQUEST_BACKOFF.doubled(earlier, CAUSE_TIMEOUT),
-            _ => {
-                open.push((ticket, task.history.0.len()));
-                CAUSE_TIMEOUT
-            }
-        };
-        task.retry_at = self.now.after(delay);
+        if outcome == Outcome::Unknown {
+            open.push((ticket, task.history.0.len()));
+        }
+        task.failed_at = self.now;
         task.history.0.push(Attempt {
             executor: id,
             node: executor.node.clone(),
@@ -203,22 +201,14 @@ impl Scheduler {
     /// Like [`schedule`](Self::schedule), but does not look for a slot.
     pub(super) fn decide(&mut self, ticket: Ticket) {
         let task = &self.tasks[&ticket];
-        let (history, max_attempts) = (&task.history, task.spec.max_attempts);
-        let is_convicted = history.is_convicted(max_attempts);
-        let is_repeated = history.counted().nth(1).is_some();
-        let must_wait = match history.0.last().map(|attempt| attempt.outcome) {
-            // Executors often fail together. Without this wait, one task could spend all its
-            // attempts on dead connections before the cluster reports any loss.
-            Some(Outcome::Unknown) => is_repeated || history.is_used_up(max_attempts),
-            Some(Outcome::Unaffected) => is_repeated && !is_convicted,
-            _ => false,
-        };
+        let is_convicted = task.history.is_convicted(task.spec.max_attempts);
+        let retry_at = task.failed_at.after(delay(&task.history, is_convicted));
         if self.is_stopping {
             self.give_up(ticket, Failure::Ended);
         } else if !task.spec.needs.iter().all(|id| self.holds_data(*id)) {
             self.give_up(ticket, Failure::DataLost);
-        } else if must_wait && self.now < task.retry_at {
-            self.timers.insert((task.retry_at, Timer::Retry(ticket)));
+        } else if self.now < retry_at {
+            self.timers.insert((retry_at, Timer::Retry(ticket)));
             self.enter_lane(ticket, Lane::Delayed);
         } else if is_convicted {
             self.give_up(ticket, Failure::AttemptsExhausted);
@@ -240,5 +230,21 @@ impl Scheduler {
         self.dequeue(ticket);
         self.task_mut(ticket).phase = Phase::Failed(failure);
         self.commands.push(Command::Wake(ticket));
+    }
+}
+
+/// Returns how long after its last failure a task waits for its next attempt or its error.
+fn delay(history: &History, is_convicted: bool) -> Span {
+    let earlier = history.counted().count().saturating_sub(1);
+    match history.0.last().map(|attempt| attempt.outcome) {
+        Some(Outcome::Unknown) if is_convicted => FINAL_CAUSE_TIMEOUT,
+        _ if is_convicted || earlier == 0 => Span(0),
+        // Executors often fail together. Without this wait, one task could spend all its attempts
+        // on one burst of crashes, or on dead connections before the cluster reports any loss.
+        Some(Outcome::Unknown | Outcome::Crashed) => CAUSE_TIMEOUT,
+        Some(Outcome::Unaffected) => {
+            REQUEST_BACKOFF.doubled(earlier.try_into().unwrap_or(u8::MAX), CAUSE_TIMEOUT)
+        }
+        Some(Outcome::Disrupted | Outcome::Survived) | None => Span(0),
     }
 }

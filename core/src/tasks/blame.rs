@@ -73,11 +73,14 @@ impl History {
         })
     }
 
-    pub fn is_used_up(&self, max_attempts: usize) -> bool {
-        self.counted().count() >= max_attempts.max(1)
+    /// A crash among other tasks uses up no attempt. That happens at most twice, because the task then
+    /// runs alone.
+    fn is_used_up(&self, max_attempts: usize) -> bool {
+        let own = (self.counted()).filter(|it| !(it.may_be_crash() && it.had_neighbors));
+        own.count() >= max_attempts.max(1)
     }
 
-    /// Returns whether the task is given up. If its last failure was shared, it runs once more, alone.
+    /// Returns whether the task is given up. If it has shared its last failure, it runs once more, alone.
     pub fn is_convicted(&self, max_attempts: usize) -> bool {
         self.is_used_up(max_attempts) && self.counted().last().is_some_and(|it| !it.had_neighbors)
     }

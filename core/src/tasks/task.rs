@@ -46,8 +46,8 @@ pub(super) struct Task {
     pub submitted_at: Time,
     pub phase: Phase,
     pub history: History,
-    /// The earliest time of the next attempt, if that has to wait.
-    pub retry_at: Time,
+    /// When the last attempt ended, if there was one.
+    pub failed_at: Time,
     /// The executor that takes no tasks, so that this one can run alone there.
     pub reservation: Option<ExecutorId>,
 }

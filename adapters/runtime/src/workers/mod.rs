@@ -124,8 +124,9 @@ impl<C> Workers<C> {
 
     /// Returns a clone whose tasks fail after this many attempts (at least 1). The default is 5.
     ///
-    /// A task's first 20 disruptions, such as evictions, use up no attempt. If other tasks may have
-    /// caused its last failure, it runs once more, alone. So even a limit of 1 allows repeats.
+    /// Neither a crash among other tasks nor the first 20 disruptions, such as evictions, use up an
+    /// attempt. If other tasks may have caused the last failure, the task runs once more, alone. So
+    /// even a limit of 1 allows repeats.
     #[must_use]
     pub fn max_attempts(&self, attempts: usize) -> Self {
         let mut workers = self.clone();
@@ -191,8 +192,8 @@ impl<C> Workers<C> {
     /// error of the task itself, which is not retried, return `Ok(Err(…))`.
     ///
     /// A task that was on a crashed executor shares none with another such task, and runs alone after
-    /// a second crash. The first retry is immediate. Each further one, and the final error, waits up
-    /// to 10 seconds for the cluster to report why the executor has failed.
+    /// a second crash. The first retry is immediate. Each further one waits up to 10 seconds, and the
+    /// final error up to 2 minutes for the cluster to report why the executor has failed.
     ///
     /// # Cancellation
     /// Dropping the future cancels the task. If it has started, its connection is dropped, because a
