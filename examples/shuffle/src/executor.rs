@@ -13,11 +13,13 @@ const MERGE_TIME: Duration = Duration::from_millis(500);
 const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 const RECONNECT_PAUSE: Duration = Duration::from_secs(1);
 
+type Partitions = [Vec<u64>; PARTITIONS];
+
 struct Executor {
     address: String,
     connect: Connect,
     /// The partitions of each job and part.
-    outputs: RefCell<BTreeMap<(u64, u64), [Vec<u64>; PARTITIONS]>>,
+    outputs: RefCell<BTreeMap<(u64, u64), Partitions>>,
 }
 
 /// Works for the driver at `url`, and reconnects whenever the connection ends.
@@ -59,7 +61,7 @@ impl Executor {
     /// Keeps the output, and deletes those of other jobs. Returns where to fetch it.
     async fn map(&self, job: u64, part: u64) -> String {
         sleep(MAP_TIME).await;
-        let mut partitions = <[Vec<u64>; PARTITIONS]>::default();
+        let mut partitions = Partitions::default();
         let numbers = part * NUMBERS_PER_PART..(part + 1) * NUMBERS_PER_PART;
         for (number, partition) in numbers.zip((0..PARTITIONS).cycle()) {
             partitions[partition].push(job * number * number);
