@@ -68,6 +68,9 @@ pub(crate) struct Executor {
     pub quick_exits: u8,
     /// ROLL: whether the executor was created from a template that the group no longer has.
     pub outdated: bool,
+    /// ROLL: whether a rollout has stopped waiting for the executor to become ready.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_late: bool,
     /// SERVICE: whether the executor was already outdated when it was created.
     pub is_restored: bool,
     /// How the executor's template relates to the one in use (NEXT).
@@ -87,6 +90,9 @@ pub(crate) struct Executor {
     /// SHRINK-2: whether the engine's last report was that the executor is busy.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_busy: bool,
+    /// FAIL-1: whether the executor's only task has already failed on another executor.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub runs_suspect: bool,
 }
 
 /// NEXT: how an executor's template relates to the one that its group uses for new executors.
