@@ -5,7 +5,11 @@ use crate::{
     wire::{receive, send},
     work::is_space,
 };
-use std::{collections::HashMap, env, io, net::TcpStream};
+use socket2::{SockRef, TcpKeepalive};
+use std::{collections::HashMap, env, io, net::TcpStream, time::Duration};
+
+/// The time between two probes of an idle connection.
+const KEEPALIVE: Duration = Duration::from_secs(15);
 
 pub(crate) fn run() -> io::Result<()> {
     let required_env = |name: &str| {
@@ -17,6 +21,9 @@ pub(crate) fn run() -> io::Result<()> {
         env::var(name).map_err(|_| missing())
     };
     let mut driver = TcpStream::connect(required_env("EVENKEEL_URL")?)?;
+    // If the driver's machine is lost, nothing closes this connection.
+    let keepalive = TcpKeepalive::new().with_time(KEEPALIVE);
+    SockRef::from(&driver).set_tcp_keepalive(&keepalive.with_interval(KEEPALIVE))?;
     send(
         &mut driver,
         required_env("EVENKEEL_EXECUTOR_ID")?.as_bytes(),

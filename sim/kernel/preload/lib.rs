@@ -24,6 +24,7 @@ use std::{
     },
 };
 
+const SYS_CLOSE: c_long = 3;
 const SYS_CLOCK_GETTIME: c_long = 228;
 const PROT_READ: c_int = 1;
 const MAP_SHARED: c_int = 1;
@@ -58,6 +59,8 @@ extern "C" fn install() {
     let size = size_of::<Clocks>();
     // SAFETY: The mapping is new, so it replaces nothing.
     let address = unsafe { mmap(0, size, PROT_READ, MAP_SHARED, file as c_int, 0) };
+    // SAFETY: The call takes no pointers.
+    unsafe { syscall(SYS_CLOSE, file) };
     if address != MAP_FAILED {
         // SAFETY: The mapping is aligned, and is never removed. A relaxed load needs no write access.
         _ = CLOCKS.set(unsafe { &*(address as *const Clocks) });

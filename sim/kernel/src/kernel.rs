@@ -3,14 +3,14 @@
 use crate::{
     Command, Millis, Network,
     calls::timespec,
-    directory::Directory,
-    inodes::Inodes,
     process::Process,
+    storage::Storage,
     sys::{Alarm, OneCpu, SharedClocks},
 };
 use fastrand::Rng;
 use std::{
     collections::{BTreeMap, VecDeque},
+    fs::File,
     io,
     net::Ipv4Addr,
     path::PathBuf,
@@ -29,7 +29,7 @@ pub struct Config {
     pub max_latency: Millis,
     /// The time of day at the start of the run.
     pub epoch: SystemTime,
-    /// The real directory in which each process gets a directory of its own. It holds nothing else.
+    /// The real directory in which each run gets a directory for its volumes. It holds nothing else.
     pub directory: PathBuf,
     /// The names that all hosts can resolve.
     pub names: Vec<(String, Ipv4Addr)>,
@@ -79,6 +79,7 @@ pub enum Stream {
 
 /// A set of hosts, each of which runs at most one process. Dropping it kills them.
 pub struct Kernel {
+    // The processes must end before their volumes are deleted.
     processes: BTreeMap<Ipv4Addr, Process>,
     machine: Machine,
     _alarm: Alarm,
@@ -92,7 +93,9 @@ pub(crate) struct Machine {
     pub clocks: SharedClocks,
     pub rng: Rng,
     pub network: Network,
-    pub inodes: Inodes,
+    pub storage: Storage,
+    /// The real file that stands behind each simulated descriptor.
+    pub placeholder: File,
     pub events: VecDeque<(Ipv4Addr, Event)>,
     /// The number of [`Stream::Opened`] so far.
     pub streams: u32,
@@ -131,13 +134,13 @@ impl Kernel {
     /// # Errors
     /// Fails if the process has reached its limit of timers, descriptors or memory.
     pub fn new(config: Config) -> io::Result<Self> {
-        Directory::remove_abandoned(&config.directory);
         let mut rng = Rng::with_seed(config.seed);
         let mut machine = Machine {
             now: 0,
             clocks: SharedClocks::new()?,
             network: Network::new(rng.fork(), config.max_latency),
-            inodes: Inodes::new(config.start()),
+            storage: Storage::new(&config.directory, config.start())?,
+            placeholder: File::open("/dev/null")?,
             events: VecDeque::new(),
             streams: 0,
             // Some races need frequent switches, and others need one thread to get far ahead.
@@ -167,16 +170,35 @@ impl Kernel {
         Ok(())
     }
 
-    /// Kills the host's process, closes its sockets, and deletes its directory.
+    /// Kills the host's process, closes its sockets, and deletes its directory unless that has a name.
     pub fn kill(&mut self, host: Ipv4Addr) {
         self.remove(host);
         self.machine.events.retain(|(source, _)| *source != host);
     }
 
+    /// Ends the host's process as the loss of its machine does. Its peers receive nothing, and its volumes
+    /// lose what was not synced. The host answers no packet until it gets a new process.
+    ///
+    /// # Errors
+    /// Fails if the real files cannot be restored.
+    pub fn power_off(&mut self, host: Ipv4Addr) -> io::Result<()> {
+        self.machine.network.power_off(host);
+        self.kill(host);
+        let in_use = self.processes.values().flat_map(|it| it.mounts.volumes());
+        self.machine.storage.power_off(host, &in_use.collect())
+    }
+
     fn remove(&mut self, host: Ipv4Addr) {
-        if let Some(mut process) = self.processes.remove(&host) {
-            process.descriptors.close_all(&mut self.machine.network);
+        if let Some(process) = self.processes.remove(&host) {
+            process.end(&mut self.machine.network);
+            self.machine.storage.unmount(host);
         }
+    }
+
+    /// Leaves no free space on the volumes of some hosts, except what they free themselves. The volumes
+    /// of the others get their capacity back.
+    pub fn fill_disks(&mut self, is_full: impl Fn(Ipv4Addr) -> bool) {
+        self.machine.storage.fill(is_full);
     }
 
     /// Sends SIGTERM. Like the first process of a container, one without a handler ignores it.

@@ -1,4 +1,4 @@
-//! Runs unmodified Linux programs with simulated threads, clocks, random numbers and TCP, so that a run
+//! Runs unmodified Linux programs with simulated threads, clocks, random numbers, disks and TCP, so that a run
 //! repeats from its seed. It serves the crate `evenkeel-testing`, and is not a stable API.
 //!
 //! Each program is a real process under a seccomp filter. The filter lets through the system calls for
@@ -14,14 +14,14 @@
 mod calls;
 mod command;
 mod descriptors;
-mod directory;
-mod inodes;
 mod kernel;
 mod network;
 mod process;
+mod signals;
+mod storage;
 mod sys;
 
-pub use command::Command;
+pub use command::{Command, Mount};
 pub use kernel::{Config, Event, Kernel, Stream};
 pub use network::{Network, SocketId};
 pub use syscalls::Errno;

@@ -1,20 +1,22 @@
 //! One process: chooses the thread that runs next, and takes it from one call to the next.
 
 use crate::{
-    Command, Event, Millis, Stream,
+    Command, Event, Millis, Network, Stream,
     calls::{self, Stop},
-    descriptors::Descriptors,
-    directory::Directory,
+    descriptors::{Description, Descriptors, File, Timer, release},
     kernel::Machine,
+    storage::{HOME, Mounts},
     sys::{BACKTRACE, Call, Reply, Silence, Tracee},
 };
 use std::{
+    cell::RefCell,
     collections::{BTreeMap, VecDeque},
     hash::{DefaultHasher, Hash as _, Hasher as _},
     io,
     net::Ipv4Addr,
     num::NonZeroU64,
-    path::{Path, PathBuf},
+    path::PathBuf,
+    rc::{Rc, Weak},
     time::Duration,
 };
 use syscalls::{Errno, Sysno};
@@ -26,9 +28,11 @@ const BACKTRACE_TURN: Duration = Duration::from_secs(60);
 const BACKTRACE_CALLS: usize = 100_000;
 
 pub struct Process {
-    // The process must end before its directory is deleted.
     pub tracee: Tracee,
-    pub directory: Directory,
+    pub mounts: Mounts,
+    /// The path as the process sees it.
+    pub working_directory: PathBuf,
+    pub umask: u32,
     /// The encoded entries that remain to be read from each open directory.
     pub listings: BTreeMap<i32, VecDeque<Vec<u8>>>,
     pub host: Ipv4Addr,
@@ -39,6 +43,10 @@ pub struct Process {
     /// Whether the loader has read its libraries, which takes no time.
     pub is_loaded: bool,
     pub descriptors: Descriptors,
+    /// The files that are timers.
+    pub timers: Vec<Weak<RefCell<Description>>>,
+    /// The timer that sends SIGALRM.
+    pub alarm: Timer,
     /// The threads that have stopped at a call, in the order of their creation.
     pub threads: Vec<Thread>,
     pub is_frozen: bool,
@@ -59,6 +67,10 @@ pub struct Thread {
     pub wait: Option<Wait>,
     /// When the call's wait ends at the latest.
     pub deadline: Option<Millis>,
+    /// The descriptor for which the call waits, and its file.
+    pub held: Option<(i32, File)>,
+    /// The bytes that the call has transferred before its wait.
+    pub progress: usize,
     /// The signals that it handles after this call.
     pub signals: Vec<i32>,
     /// The address of the word that is cleared and woken when it exits, for `join`.
@@ -71,7 +83,7 @@ pub struct Thread {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Wait {
-    /// A change of any descriptor.
+    /// A change of any descriptor, or a blocked signal.
     Io,
     Futex(u64),
     Time,
@@ -79,19 +91,14 @@ pub enum Wait {
 
 impl Process {
     pub fn spawn(command: &Command, machine: &mut Machine) -> io::Result<Self> {
-        let directory = Directory::create(&machine.config.directory)?;
-        for (path, text) in &command.files {
-            directory.add_file(path, text)?;
-        }
-        let now = machine.time_of_day();
-        let given = command.files.keys().flat_map(|path| path.ancestors());
-        for path in given.chain([Path::new("")]) {
-            (machine.inodes).create(&directory.path().join(path).metadata()?, now);
-        }
+        let mounts = machine.storage.mount(command, machine.time_of_day())?;
+        let home = mounts.locate(HOME.into());
         let random = machine.rng.u128(..).to_ne_bytes();
         let mut process = Self {
-            tracee: Tracee::spawn(command, directory.path(), random)?,
-            directory,
+            tracee: Tracee::spawn(command, &home.real, random)?,
+            mounts,
+            working_directory: command.working_directory.clone().unwrap_or(home.path),
+            umask: 0o022,
             listings: BTreeMap::new(),
             host: command.host,
             hostname: command.hostname.clone(),
@@ -99,6 +106,8 @@ impl Process {
             speed: command.speed,
             is_loaded: false,
             descriptors: Descriptors::new(),
+            timers: Vec::new(),
+            alarm: Timer::default(),
             threads: Vec::new(),
             is_frozen: false,
             current: None,
@@ -110,15 +119,25 @@ impl Process {
         Ok(process)
     }
 
+    /// Kills the process, and closes its files.
+    pub fn end(mut self, network: &mut Network) {
+        for (_, file) in self.threads.drain(..).filter_map(|it| it.held) {
+            release(file, network);
+        }
+        self.descriptors.close_all(network);
+    }
+
     /// Returns when a thread can next run by itself.
     pub fn next_due(&self) -> Option<Millis> {
         let threads = self.threads.iter();
-        (threads.filter_map(|it| it.wait.map_or(Some(0), |_| it.deadline))).min()
+        let due = threads.filter_map(|it| it.wait.map_or(Some(0), |_| it.deadline));
+        due.chain(self.next_expiration()).min()
     }
 
     /// Runs threads until there is an event, or all of them wait. The error ends the process.
     pub fn run(&mut self, machine: &mut Machine) -> Result<(), Event> {
         while machine.events.is_empty() {
+            self.update_timers(machine.now);
             if machine.network.take_change(self.host) {
                 self.wake_io();
             }
@@ -177,7 +196,15 @@ impl Process {
                 Err(Stop::Fail(reason)) => return Err(End::Fail(reason)),
             },
         };
+        if let Some((_, file)) = self.threads[index].held.take() {
+            let is_last = Rc::strong_count(&file) == 1;
+            release(file, &mut machine.network);
+            if is_last {
+                self.wake_io();
+            }
+        }
         let thread = &mut self.threads[index];
+        thread.progress = 0;
         if thread.backlog >= 1000 {
             thread.deadline = Some(machine.now + thread.backlog / 1000);
             (thread.wait, thread.reply) = (Some(Wait::Time), Some(reply));
@@ -187,6 +214,7 @@ impl Process {
         thread.deadline = None;
         for signal in thread.signals.drain(..) {
             self.tracee.signal(call.tid, signal);
+            self.tracee.wait_until_asleep(call.tid);
         }
         self.tracee.reply(&call, reply);
 
@@ -197,14 +225,28 @@ impl Process {
                 self.wake_futex(word, usize::MAX, machine);
                 Ok(())
             }
-            // A new thread makes a call before it runs any of the program's code.
-            (Some(Sysno::clone), Reply::Continue) => {
-                let [_, _, _, exit_word, ..] = call.args;
-                self.receive(call.tid, exit_word, limit)?;
-                self.receive(call.tid, exit_word, limit)
-            }
+            (Some(Sysno::clone), Reply::Continue) => self.receive_new_thread(call, limit),
             _ => self.receive(call.tid, 0, limit),
         }
+    }
+
+    /// Waits for the next calls of a thread that has called `clone`, and of the new thread, which makes
+    /// one before it runs any of the program's code.
+    fn receive_new_thread(&mut self, clone: Call, limit: Duration) -> Result<(), End> {
+        let [flags, _, id_word, exit_word, ..] = clone.args;
+        let has = |flag: i32| flags as i32 & flag != 0;
+        let exit_word = exit_word * u64::from(has(libc::CLONE_CHILD_CLEARTID));
+        self.receive(clone.tid, exit_word, limit)?;
+        self.receive(clone.tid, exit_word, limit)?;
+        // libc keeps the thread's id here, and the real one differs between runs.
+        if let Some(thread) = self
+            .threads
+            .last()
+            .filter(|_| has(libc::CLONE_PARENT_SETTID))
+        {
+            _ = self.tracee.memory.write(id_word, &thread.id.to_ne_bytes());
+        }
+        Ok(())
     }
 
     /// Waits for a call, which may be the first of a new thread with this `exit_word`.
@@ -220,6 +262,8 @@ impl Process {
             reply: None,
             wait: None,
             deadline: None,
+            held: None,
+            progress: 0,
             signals: Vec::new(),
             exit_word,
             backlog: 0,
@@ -247,29 +291,6 @@ impl Process {
             (waiter.wait, waiter.reply) = (None, Some(Reply::Return(Ok(0))));
         }
         waiters.len()
-    }
-
-    /// Sends a signal to the thread with this id, or else to the process.
-    pub fn signal(&mut self, id: Option<u32>, signal: i32) {
-        let tracee = &self.tracee;
-        let is_in = |thread: &Thread, set| tracee.has_signal_in(thread.call.tid, set, signal);
-        let receiver = match id {
-            Some(id) => self.threads.iter_mut().find(|it| it.id == id),
-            // A thread that computes would handle the signal only afterward.
-            None => (self.threads.iter_mut().filter(|it| is_in(it, "SigCgt")))
-                .min_by_key(|it| (is_in(it, "SigBlk"), it.reply.is_some())),
-        };
-        let Some(thread) = receiver else {
-            return;
-        };
-        // Only a handler interrupts a call.
-        if !is_in(thread, "SigCgt") || is_in(thread, "SigBlk") {
-            return tracee.signal(thread.call.tid, signal);
-        }
-        thread.signals.push(signal);
-        if thread.reply.is_none() {
-            thread.wait = None;
-        }
     }
 
     fn explain(&mut self, thread: u32, end: End, machine: &mut Machine) -> Event {
@@ -304,7 +325,7 @@ impl Process {
         machine.config.max_turn = BACKTRACE_TURN;
         if self.receive(call.tid, 0, BACKTRACE_TURN).is_ok() {
             let thread = &mut self.threads[index];
-            (thread.reply, thread.backlog) = (None, 0);
+            (thread.reply, thread.backlog, thread.progress) = (None, 0, 0);
             for _ in 0..BACKTRACE_CALLS {
                 if self.step(index, machine).is_err() || machine.events.len() > earlier {
                     break;

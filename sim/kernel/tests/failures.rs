@@ -41,16 +41,13 @@ fn unknown_call_is_named() {
 
 #[test]
 fn write_outside_the_directory_is_refused() {
-    program(|_| drop(File::create("../outside")));
+    const OUTSIDE: &str = concat!("../../../..", env!("CARGO_TARGET_TMPDIR"), "/outside");
+    program(|_| drop(File::create(OUTSIDE)));
     assert_fails(
         "outside, but may write only to",
         "write_outside_the_directory",
     );
-    assert!(
-        !Path::new(env!("CARGO_TARGET_TMPDIR"))
-            .join("kernel/outside")
-            .exists()
-    );
+    assert!(!Path::new("/").join(OUTSIDE).exists());
 }
 
 #[test]

@@ -202,3 +202,21 @@ fn reading_takes_time_at_the_given_speed() {
     run.kernel.spawn(&slow).unwrap();
     assert_eq!([run.finish().success(1), run.success(2)], [0, 1_100_000]);
 }
+
+/// SQLite resolves the path of a database in this way.
+#[test]
+fn own_directory_is_reached_without_a_link() {
+    program(|_| {
+        for ancestor in env::current_dir().unwrap().ancestors() {
+            assert!(
+                fs::symlink_metadata(ancestor).unwrap().is_dir(),
+                "{ancestor:?}"
+            );
+            assert_eq!(
+                fs::read_link(ancestor).unwrap_err().raw_os_error(),
+                Some(libc::EINVAL)
+            );
+        }
+    });
+    Run::new(0, 1).finish().success(1);
+}

@@ -118,6 +118,9 @@ pub fn command(number: u8) -> Command {
         host: host(number),
         hostname: format!("host-{number}"),
         files: [("given/file".into(), "text".to_owned())].into(),
+        home: None,
+        mounts: Vec::new(),
+        working_directory: None,
         speed: None,
     }
 }

@@ -2,8 +2,12 @@
 
 #![cfg(supported)]
 
+mod differential;
 mod failures;
 mod files;
 mod kit;
 mod network;
+#[path = "../../../adapters/tests/skip.rs"]
+mod skip;
+mod storage;
 mod threads;

@@ -95,7 +95,7 @@ fn killed_peer_closes_or_resets_its_connection() {
 }
 
 #[test]
-fn cut_holds_data_until_it_heals() {
+fn data_arrives_at_the_first_retransmission_after_a_cut() {
     program(|number| {
         if number == 1 {
             let mut stream = accept();
@@ -116,8 +116,9 @@ fn cut_holds_data_until_it_heals() {
         assert_eq!(text, "abc");
     });
     let mut run = Run::new(0, 2);
-    run.until(1000).cut(&[(1, 2)]).until(60_000).cut(&[]);
-    assert_eq!(run.finish().success(2), 60_000);
+    run.until(1000).cut(&[(1, 2)]).until(40_000).cut(&[]);
+    // The first segment was sent at 2 s, and each retransmission doubles its age.
+    assert_eq!(run.finish().success(2) / 1000, 2 + 52);
 }
 
 #[test]
@@ -145,9 +146,123 @@ fn silent_peer_times_out_as_on_linux() {
     run.until(1000)
         .cut(&[(1, 2), (1, 3), (1, 4), (1, 5)])
         .finish();
-    assert_eq!([2, 3, 4].map(|it| run.success(it) / 1000), [129, 926, 7876]);
+    assert_eq!([2, 3, 4].map(|it| run.success(it) / 1000), [129, 926, 7875]);
     assert!(
         !run.ends.contains_key(&host(5)),
         "a read alone waits forever"
     );
+}
+
+#[test]
+fn reset_is_reported_once_to_both_ends() {
+    program(|number| {
+        let mut stream = match number {
+            1 => accept(),
+            _ => TcpStream::connect(SERVER).unwrap(),
+        };
+        assert_eq!(
+            stream.read(&mut [0]).unwrap_err().kind(),
+            ErrorKind::ConnectionReset
+        );
+        assert_eq!(stream.read(&mut [0]).unwrap(), 0);
+    });
+    let mut run = Run::new(0, 2);
+    assert!(run.until(5000).kernel.network().reset_connections(host(2)));
+    assert_eq!([run.finish().success(1), run.success(2)], [5000; 2]);
+    assert!(!run.kernel.network().reset_connections(host(2)));
+}
+
+#[test]
+fn only_a_packet_reveals_that_the_peer_has_rebooted() {
+    program(|number| {
+        if number == 1 {
+            let _listener = TcpListener::bind("0.0.0.0:80").unwrap();
+            return sleep(100_000 * SECOND);
+        }
+        let mut stream = TcpStream::connect(SERVER).unwrap();
+        let result = match number {
+            2 => stream.read_exact(&mut [0]),
+            3 => stream.write_all(&vec![0; 1 << 20]),
+            _ => {
+                sleep(100 * SECOND);
+                (stream.write_all(b"x")).and_then(|()| stream.read_exact(&mut [0]))
+            }
+        };
+        assert_eq!(result.unwrap_err().kind(), ErrorKind::ConnectionReset);
+    });
+    let mut run = Run::new(0, 4);
+    run.until(1000).kernel.power_off(host(1)).unwrap();
+    run.until(90_000)
+        .kernel
+        .spawn(&crate::kit::command(1))
+        .unwrap();
+    assert_eq!([3, 4].map(|it| run.finish().success(it) / 1000), [120, 100]);
+    assert!(
+        !run.ends.contains_key(&host(2)),
+        "a read alone waits forever"
+    );
+}
+
+#[test]
+fn blocking_write_takes_all_bytes() {
+    program(|_| {
+        let listener = TcpListener::bind("[::]:0").unwrap();
+        let port = listener.local_addr().unwrap().port();
+        let streams = ["127.0.0.1", "::1"].map(|ip| TcpStream::connect((ip, port)).unwrap());
+        for mut stream in streams {
+            let (mut peer, _) = listener.accept().unwrap();
+            let reader = std::thread::spawn(move || std::io::copy(&mut peer, &mut std::io::sink()));
+            assert_eq!(stream.write(&vec![7; 3 << 20]).unwrap(), 3 << 20);
+            drop(stream);
+            assert_eq!(reader.join().unwrap().unwrap(), 3 << 20);
+        }
+    });
+    Run::new(0, 1).finish().success(1);
+}
+
+#[test]
+#[allow(unsafe_code, reason = "std does not list the interfaces")]
+fn process_finds_its_own_addresses() {
+    program(|_| {
+        let probe = std::net::UdpSocket::bind("0.0.0.0:0").unwrap();
+        probe.connect("192.0.2.1:53").unwrap();
+        assert_eq!(probe.local_addr().unwrap().ip(), host(1));
+
+        let (mut next, mut found) = (std::ptr::null_mut(), Vec::new());
+        // SAFETY: The call returns a list whose entries have a name, and an address of their family.
+        unsafe {
+            assert_eq!(libc::getifaddrs(&raw mut next), 0);
+            while let Some(entry) = next.as_ref() {
+                let address = entry.ifa_addr.cast::<libc::sockaddr_in>().read_unaligned();
+                if i32::from(address.sin_family) == libc::AF_INET {
+                    let name = std::ffi::CStr::from_ptr(entry.ifa_name);
+                    found.push((name, address.sin_addr.s_addr.to_ne_bytes()));
+                }
+                next = entry.ifa_next;
+            }
+        }
+        assert_eq!(
+            found,
+            [(c"lo", [127, 0, 0, 1]), (c"eth0", host(1).octets())]
+        );
+
+        let mut results = std::ptr::null_mut();
+        // SAFETY: Zero is valid for each hint, and the call returns a list.
+        let count = unsafe {
+            let mut hints: libc::addrinfo = std::mem::zeroed();
+            (hints.ai_flags, hints.ai_socktype) = (libc::AI_PASSIVE, libc::SOCK_STREAM);
+            assert_eq!(
+                libc::getaddrinfo(
+                    std::ptr::null(),
+                    c"80".as_ptr(),
+                    &raw const hints,
+                    &raw mut results
+                ),
+                0
+            );
+            std::iter::successors(results.as_ref(), |it| it.ai_next.as_ref()).count()
+        };
+        assert_eq!(count, 2, "each family has a wildcard");
+    });
+    Run::new(0, 1).finish().success(1);
 }

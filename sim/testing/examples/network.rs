@@ -13,7 +13,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 // A real program imports these from `tokio::net`, and from turmoil only under `#[cfg(test)]`.
-use turmoil::net::{TcpListener, TcpStream};
+use evenkeel_testing::turmoil::net::{TcpListener, TcpStream};
 
 const TASK_TIMEOUT: Duration = Duration::from_secs(10);
 

@@ -2,6 +2,7 @@
 
 use crate::{
     Simulation,
+    drains::Drains,
     duties::Duties,
     state::{Log, State},
     trace::{Entry, seconds},
@@ -32,6 +33,7 @@ const POD_INVARIANTS: [&str; 3] = ["S1", "S2", "S3"];
 #[derive(Clone)]
 pub(crate) struct Checks {
     pub duties: Duties,
+    drains: Drains,
     /// Exists once a fleet has started, because it needs the fleet's config.
     checker: Option<Checker>,
     has_all_invariants: bool,
@@ -66,6 +68,7 @@ impl Checks {
     pub fn new(simulation: &Simulation) -> Self {
         Self {
             duties: Duties::new(simulation),
+            drains: Drains::default(),
             checker: None,
             has_all_invariants: simulation.has_all_invariants,
             has_fleet_ended: true,
@@ -323,6 +326,13 @@ impl FleetState<'_> {
     fn on_input(&mut self, process: u32, controller: &Controller, at: Time, input: &Input) {
         let entry = Entry::Input(self.now(), Box::new(input.clone()));
         self.log.entries.push(entry);
+        if let Some(message) = self
+            .checks
+            .drains
+            .on_input(process, self.world.now(), input)
+        {
+            self.fail("draining", message);
+        }
         let checks = &mut *self.checks;
         checks.duties.on_input(process, self.world.now(), input);
         match input {
@@ -364,6 +374,7 @@ impl FleetState<'_> {
                     false => format!("notice of fleet {}: {notice}", self.fleet),
                 };
                 self.log.record(now, &event);
+                self.checks.drains.on_notice(process, now, notice);
                 let duties = &mut self.checks.duties;
                 duties.on_notice(process, now, notice, controller.config());
             }

@@ -23,6 +23,8 @@ pub(crate) struct Duties {
     /// overlap during a handover, and a newer one has a higher number.
     registered: BTreeMap<ExecutorId, u32>,
     open: BTreeMap<ExecutorId, OpenDuty>,
+    /// The time until which a fault may keep the engine from any report.
+    excused_until: Time,
 }
 
 /// A report that a controller is waiting for.
@@ -50,6 +52,7 @@ impl Duties {
             killed: BTreeSet::new(),
             registered: BTreeMap::new(),
             open: BTreeMap::new(),
+            excused_until: Time(0),
         }
     }
 
@@ -67,6 +70,19 @@ impl Duties {
         for open in self.open.values_mut() {
             open.deadline = open.deadline.after(duration);
         }
+    }
+
+    /// Lets no limit begin before `end`.
+    pub fn excuse_until(&mut self, end: Time) {
+        self.excused_until = self.excused_until.max(end);
+    }
+
+    fn deadline(&self, open: &OpenDuty) -> Time {
+        let limit = match open.duty {
+            Duty::Register => self.registration_limit,
+            Duty::ConfirmDrain => self.drain_limit,
+        };
+        open.deadline.max(self.excused_until.after(limit))
     }
 
     /// Records whether the engine can talk to a worker. Its duty starts over when it can again.
@@ -179,7 +195,10 @@ impl Duties {
 
     /// Returns the first time after `now` at which a duty may become overdue.
     pub fn next_due(&self, now: Time) -> Option<Time> {
-        let times = self.open.values().map(|open| open.deadline.after(Span(1)));
+        let times = self
+            .open
+            .values()
+            .map(|open| self.deadline(open).after(Span(1)));
         times.filter(|at| *at > now).min()
     }
 
@@ -187,7 +206,8 @@ impl Duties {
     pub fn overdue(&self, now: Time) -> Option<(&'static str, String)> {
         let mut open = self.open.iter();
         let is_expected = |id| self.workers.contains(id) && !self.killed.contains(id);
-        let (executor, open) = open.find(|(id, open)| open.deadline < now && is_expected(id))?;
+        let (executor, open) =
+            open.find(|(id, open)| self.deadline(open) < now && is_expected(id))?;
         Some(match open.duty {
             Duty::Register => (
                 "registration",

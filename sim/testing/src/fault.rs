@@ -1,6 +1,6 @@
 //! The kinds of faults, and the faults that a seed draws.
 
-use crate::inject::{Crash, Moment, Silence};
+use crate::inject::{Crash, MachineFault, Moment, Silence};
 use evenkeel::{Span, Time, fake::World};
 use evenkeel_sim::{
     engine::EngineBehavior,
@@ -51,10 +51,23 @@ pub enum Fault {
     DriverPause,
     /// Another client takes the fleet's Lease, and lets it expire.
     LeaseLoss,
+    /// The connections of the driver or of one pod are reset, as when a proxy restarts. The processes
+    /// keep running. A worker with channels takes part through [`Pod::connection_reset`](crate::Pod::connection_reset).
+    ConnectionReset,
+    /// The driver's machine goes silent, and restarts after up to 90 seconds. It has then lost what the
+    /// driver had not synced, and resets a connection only when a worker sends on it. Channels close at
+    /// the restart.
+    DriverMachineLoss,
+    /// The disk of a program has no free block for a while. A driver that exits with an error meanwhile
+    /// is started again. Only [programs](crate#processes) have this fault.
+    DiskFull,
+    /// A supporting service crashes, hangs, is cut off or loses its machine, and later returns. Only
+    /// [programs](crate#processes) with such a service have this fault.
+    ServiceOutage,
 }
 
 impl Fault {
-    /// All kinds of faults. A later release may add kinds.
+    /// The kinds of faults that need no programs. A later release may add kinds.
     pub const ALL: &[Self] = &[
         Self::WorkerCrash,
         Self::WorkerHang,
@@ -70,11 +83,16 @@ impl Fault {
         Self::DriverCrash,
         Self::DriverPause,
         Self::LeaseLoss,
+        Self::ConnectionReset,
+        Self::DriverMachineLoss,
     ];
+
+    /// The other kinds.
+    pub(crate) const OF_PROGRAMS: &[Self] = &[Self::DiskFull, Self::ServiceOutage];
 
     /// Returns the variants of this fault. A scripted fault has the first.
     fn variants(self) -> &'static [Variant] {
-        use Variant::{CrashAt, Plain, Silent};
+        use Variant::{CrashAt, Machine, Plain, Silent};
         match self {
             Self::WorkerCrash => &[Plain(Kind::PodFails), Plain(Kind::OutOfMemory)],
             Self::WorkerHang => &[Silent(Silence::hang)],
@@ -108,6 +126,13 @@ impl Fault {
             ],
             Self::DriverPause => &[Plain(Kind::Pause)],
             Self::LeaseLoss => &[Plain(Kind::LeaseTaken)],
+            Self::ConnectionReset => &[
+                Machine(Kind::NodeLost, MachineFault::reset_of_driver),
+                Machine(Kind::NodeLost, MachineFault::reset_of_pod),
+            ],
+            Self::DriverMachineLoss => &[Machine(Kind::Crash, |_| MachineFault::DriverLoss)],
+            Self::DiskFull => &[Machine(Kind::NodeLost, |_| MachineFault::DiskFull)],
+            Self::ServiceOutage => &[Machine(Kind::NodeLost, MachineFault::service)],
         }
     }
 }
@@ -118,13 +143,15 @@ enum Variant {
     Plain(Kind),
     Silent(fn(&mut Rng) -> Silence),
     CrashAt(Moment),
+    /// A fault with the times and durations of this kind.
+    Machine(Kind, fn(&mut Rng) -> MachineFault),
 }
 
 impl Variant {
     /// Returns the faults that start within `period`.
     fn draw(self, rng: &mut Rng, period: Span) -> Vec<(Time, Effect)> {
         let kind = match self {
-            Self::Plain(kind) => kind,
+            Self::Plain(kind) | Self::Machine(kind, _) => kind,
             Self::Silent(_) => Kind::NodeLost,
             Self::CrashAt(_) => Kind::CrashAtEffect,
         };
@@ -132,6 +159,14 @@ impl Variant {
         let effects = drawn.into_iter().map(|it| {
             let effect = match (self, it.what) {
                 (Self::Silent(draw), Event::NodeLost { back, .. }) => Effect::Silence {
+                    kind: draw(rng),
+                    victim: rng.u32(..),
+                    lasts: back,
+                },
+                (
+                    Self::Machine(_, draw),
+                    Event::NodeLost { back, .. } | Event::Crash { back, .. },
+                ) => Effect::Machine {
                     kind: draw(rng),
                     victim: rng.u32(..),
                     lasts: back,
@@ -163,6 +198,11 @@ pub(crate) enum Effect {
     Plain(Event),
     Silence {
         kind: Silence,
+        victim: u32,
+        lasts: Span,
+    },
+    Machine {
+        kind: MachineFault,
         victim: u32,
         lasts: Span,
     },

@@ -48,6 +48,7 @@
 
 mod checks;
 mod cluster;
+mod drains;
 mod duties;
 mod expect;
 mod failure;
@@ -70,6 +71,8 @@ mod simulation;
 mod state;
 mod summary;
 mod trace;
+#[cfg(feature = "turmoil")]
+pub mod turmoil;
 mod workers;
 
 pub use cluster::cluster_for;
@@ -83,5 +86,3 @@ pub use pod::Pod;
 pub use shared::{seed, shared};
 pub use simulation::Simulation;
 pub use summary::Summary;
-#[cfg(feature = "turmoil")]
-pub use turmoil;

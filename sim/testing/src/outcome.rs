@@ -53,3 +53,10 @@ impl<T: Outcome, E: Display> sealed::Sealed for Result<T, E> {
 pub(crate) fn exit_of(outcome: impl Outcome) -> Exit {
     outcome.into_exit()
 }
+
+impl std::fmt::Display for Exit {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "exits with code {}", self.code)?;
+        self.error.iter().try_for_each(|it| write!(f, ": {it}"))
+    }
+}

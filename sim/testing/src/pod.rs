@@ -30,6 +30,7 @@ struct Inner {
     is_terminating: AtomicBool,
     /// Unlike a `watch` channel, this wakes its waiters in a fixed order.
     sigterm: Notify,
+    reset: Notify,
 }
 
 /// A pod's main container, with its variables resolved as a kubelet does.
@@ -39,6 +40,10 @@ pub(crate) struct Container {
     pub command: Vec<String>,
     pub args: Vec<String>,
     pub env: BTreeMap<String, String>,
+    /// The container in the pod's manifest, and the `spec` around it.
+    pub manifest: Value,
+    pub pod_spec: Value,
+    pub pod_uid: String,
 }
 
 impl Pod {
@@ -88,6 +93,17 @@ impl Pod {
         self.0.is_terminating.load(Ordering::Relaxed)
     }
 
+    /// Waits for the next [`Fault::ConnectionReset`](crate::Fault::ConnectionReset) of this worker or of
+    /// the driver. The simulation cannot close your channels, so let the code that stands for your
+    /// transport drop them then. The future sees each reset after this call, even before it is polled.
+    pub fn connection_reset(&self) -> impl Future<Output = ()> + Send + '_ {
+        self.0.reset.notified()
+    }
+
+    pub(crate) fn reset_connection(&self) {
+        self.0.reset.notify_waiters();
+    }
+
     /// Returns `None` if the pod is not an executor's.
     pub(crate) fn new(pod: &api::pod::Pod, manifest: &Value) -> Option<Self> {
         let pod_labels = &pod.metadata.labels;
@@ -100,6 +116,7 @@ impl Pod {
             container: Container::new(pod, manifest),
             is_terminating: AtomicBool::new(false),
             sigterm: Notify::new(),
+            reset: Notify::new(),
         })))
     }
 
@@ -145,11 +162,14 @@ impl Container {
             command: words("command"),
             args: words("args"),
             env,
+            manifest: main.clone(),
+            pod_spec: manifest["spec"].clone(),
+            pod_uid: pod.metadata.uid.clone(),
         }
     }
 }
 
-fn items(array: &Value) -> impl Iterator<Item = &Value> {
+pub(crate) fn items(array: &Value) -> impl Iterator<Item = &Value> {
     array.as_array().into_iter().flatten()
 }
 
@@ -180,7 +200,7 @@ fn field(pod: &api::pod::Pod, path: &Value) -> Option<String> {
         "metadata.namespace" => Some(metadata.namespace.clone()),
         "metadata.uid" => Some(metadata.uid.clone()),
         "spec.nodeName" => pod.spec.node_name.clone(),
-        "status.podIP" => pod.status.pod_ip.clone(),
+        "status.podIP" | "status.podIPs" => pod.status.pod_ip.clone(),
         _ => None,
     }
 }

@@ -15,7 +15,7 @@ use crate::{
     record::{Detail, Job, Record},
     replay::Token,
     runner, shared,
-    state::{DriverCommand, Log, State, lock},
+    state::{HostCommand, Log, State, lock},
     trace::seconds,
     workers::Workers,
 };
@@ -35,6 +35,8 @@ use std::{
 const STACK_BYTES: usize = 8 << 20;
 /// How long the end of `main` waits for the shutdown of a dropped fleet.
 const DROP_TIMEOUT: Span = Span::seconds(60);
+/// How long a service that has exited stays down, as in a kubelet's first backoff.
+const SERVICE_BACKOFF: Span = Span::seconds(10);
 
 /// Executes a job. A driver's result is compared with that of a second run, which has no faults.
 pub(crate) fn run(simulation: &Simulation, Job { token, detail, .. }: &Job) -> Record {
@@ -91,6 +93,7 @@ enum Process {
     Driver(u32),
     /// The worker in the pod with this UID.
     Worker(String),
+    Service(usize),
 }
 
 impl<'a> Run<'a> {
@@ -156,8 +159,17 @@ impl<'a> Run<'a> {
         self.hosts.set_time(now);
         for command in commands {
             match command {
-                DriverCommand::Start => self.start_driver(now),
-                DriverCommand::Kill => self.kill(DRIVER),
+                HostCommand::StartDriver => self.start_driver(now),
+                HostCommand::StartService(index) => self.start_service(now, index),
+                HostCommand::Kill(host) => self.kill(&host),
+                HostCommand::PowerOff(host) => {
+                    self.hosts.power_off(&host);
+                    panics::take();
+                }
+                HostCommand::Reset(host) => {
+                    self.hosts.reset_connections(&host);
+                    self.workers.reset_connections(&host);
+                }
             }
         }
         if pods_changed {
@@ -215,7 +227,29 @@ impl<'a> Run<'a> {
         panics::take();
     }
 
+    fn start_service(&mut self, now: Time, index: usize) {
+        let mut state = lock(&self.state);
+        let service = &mut state.services[index];
+        service.is_running = true;
+        let (host, event) = (
+            service.host.clone(),
+            format!("service {} starts", service.name),
+        );
+        state.record(event);
+        drop(state);
+        self.start(
+            &host,
+            now,
+            Process::Service(index),
+            self.simulation.service_main(index),
+        );
+    }
+
     fn start_driver(&mut self, now: Time) {
+        // The channels of a driver whose machine was lost close only now.
+        if self.drivers > 0 {
+            self.kill(DRIVER);
+        }
         self.drivers += 1;
         self.returned_at = None;
         let driver = self.drivers;
@@ -267,6 +301,19 @@ impl<'a> Run<'a> {
                 if state.driver != Some(driver) {
                     return;
                 }
+                if let Some(end) = state
+                    .silences
+                    .full_disks
+                    .get(DRIVER)
+                    .filter(|_| exit.code != 0)
+                {
+                    let downtime = end.since(state.now());
+                    state.record(format!(
+                        "the driver {exit}, and restarts when its disk has space"
+                    ));
+                    state.crash_driver(downtime);
+                    return;
+                }
                 state.record("the driver returns".to_owned());
                 self.returned_at = Some(state.now());
                 if exit.code != 0 {
@@ -275,6 +322,21 @@ impl<'a> Run<'a> {
                     let key = error.replace(|it: char| it.is_ascii_digit(), "");
                     state.fail(key, format!("the driver failed: {error}"));
                 }
+            }
+            Process::Service(index) => {
+                let mut state = lock(&self.state);
+                let service = &state.services[index];
+                let (host, event) = (
+                    service.host.clone(),
+                    format!("service {} {exit}", service.name),
+                );
+                state.record(event.clone());
+                if state.log.faults.is_empty() {
+                    state.fail("service", event);
+                }
+                let restart = state.now().after(SERVICE_BACKOFF);
+                state.excuse_until(restart);
+                state.stop_service(index, HostCommand::Kill(host), restart);
             }
             Process::Worker(uid) => {
                 let host = self.workers.on_exit(&mut lock(&self.state), &uid, exit);

@@ -5,6 +5,7 @@ use crate::{
     expect::{DriverResult, Observed},
     fault::{self, Injection, Scripted},
     hosts::{Hosts, lockstep::Lockstep},
+    inject::Service,
     outcome::{Exit, exit_of},
     regressions::Regressions,
     replay::Token,
@@ -26,6 +27,7 @@ type Main<T> = Arc<dyn Fn(T) -> LocalBoxFuture<'static, Exit> + Send + Sync>;
 /// - no task of the driver or of a worker has panicked;
 /// - the driver has [registered](Self::registration_limit) each running executor, and has
 ///   [confirmed](Self::drain_limit) each drain;
+/// - no executor was reported as busy with a new task during its drain;
 /// - each [scripted](Self::inject) fault has had an effect;
 /// - no pod was created twice or beyond the target;
 /// - no pod remains, unless it has an owner or the driver has requested `Shutdown::Leave`.
@@ -173,7 +175,7 @@ impl Simulation {
 
 /// # Choose the faults
 impl Simulation {
-    /// Sets the kinds from which each seed draws its random faults. Defaults to [`Fault::ALL`], or to
+    /// Sets the kinds from which each seed draws its random faults. Defaults to all that apply, or to
     /// none if a fault is [scripted](Self::inject).
     pub fn faults(mut self, kinds: impl IntoIterator<Item = Fault>) -> Self {
         self.faults = Some(kinds.into_iter().collect());
@@ -292,7 +294,7 @@ impl Simulation {
     ///
     /// # Panics
     /// Panics if there is no driver or no seed, if `EVENKEEL_REPLAY` is malformed, or if a
-    /// [`Fault::DriverPause`] is chosen together with turmoil.
+    /// fault is chosen that does not apply, such as [`Fault::DriverPause`] with turmoil.
     #[track_caller]
     pub fn try_check(
         &self,
@@ -344,7 +346,8 @@ impl Simulation {
         let has_no_effect = !chosen.is_empty() && !chosen.iter().any(|it| self.supports(*it));
         assert!(
             self.scripted.iter().all(is_supported) && !has_no_effect,
-            "turmoil does not support `Fault::DriverPause`"
+            "turmoil does not support `Fault::DriverPause`, `Fault::DiskFull` needs programs, and \
+             `Fault::ServiceOutage` needs `Simulation::service_program`"
         );
         let result = search(self, saved, seeds);
         runner::end_check(&result);
@@ -384,17 +387,39 @@ impl Simulation {
     }
 
     pub(crate) fn random_faults(&self) -> Vec<Fault> {
-        let default: &[Fault] = match self.scripted.is_empty() {
-            true => Fault::ALL,
-            false => &[],
+        let default = match self.scripted.is_empty() {
+            true => [Fault::ALL, Fault::OF_PROGRAMS].concat(),
+            false => Vec::new(),
         };
-        let kinds = self.faults.as_deref().unwrap_or(default).iter().copied();
+        let kinds = self.faults.as_deref().unwrap_or(&default).iter().copied();
         let is_drawn = |kind: &Fault| self.supports(*kind) && !self.excluded.contains(kind);
         kinds.filter(is_drawn).collect()
     }
 
     fn supports(&self, fault: Fault) -> bool {
-        !self.has_turmoil() || fault != Fault::DriverPause
+        match fault {
+            Fault::DriverPause => !self.has_turmoil(),
+            Fault::DiskFull => self.has_programs(),
+            Fault::ServiceOutage => !self.services().is_empty(),
+            _ => true,
+        }
+    }
+
+    pub(crate) fn services(&self) -> Vec<Service> {
+        #[cfg(programs)]
+        if let Some(programs) = &self.programs {
+            return programs.supporting_services();
+        }
+        Vec::new()
+    }
+
+    /// Returns the longest time between two transmissions of a segment, if the network loses packets.
+    pub(crate) fn max_backoff(&self) -> Option<Span> {
+        #[cfg(programs)]
+        if self.programs.is_some() {
+            return Some(Span(evenkeel_kernel::Network::MAX_BACKOFF));
+        }
+        None
     }
 
     pub(crate) fn has_network(&self) -> bool {
@@ -436,6 +461,14 @@ impl Simulation {
             return Box::pin(crate::programs::run_driver());
         }
         self.driver.as_ref().expect("`try_check` requires a driver")(cluster)
+    }
+
+    pub(crate) fn service_main(&self, index: usize) -> LocalBoxFuture<'static, Exit> {
+        #[cfg(programs)]
+        if self.programs.is_some() {
+            return Box::pin(crate::programs::run_service(index));
+        }
+        unreachable!("only programs have the service {index}")
     }
 
     pub(crate) fn worker_main(&self, pod: Pod) -> LocalBoxFuture<'static, Exit> {

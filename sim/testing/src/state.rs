@@ -6,7 +6,7 @@ use crate::{
     expect::Observed,
     failure::Problem,
     hosts::Clock,
-    inject::{ActiveFaults, Silences},
+    inject::{ActiveFaults, Service, Silences},
     trace::{Entry, line},
 };
 use evenkeel::{
@@ -35,8 +35,9 @@ pub(crate) struct State {
     pub driver: Option<u32>,
     /// Whether the `main` of a driver that has just crashed runs until it waits for a later time.
     pub finishes_instant: bool,
-    /// The effects of faults on the driver's process that the run has yet to apply.
-    pub commands: Vec<DriverCommand>,
+    /// The changes to the hosts that the run has yet to apply, apart from those that follow the pods.
+    pub commands: Vec<HostCommand>,
+    pub services: Vec<Service>,
     /// Set when a worker may have to start or stop.
     pub pods_changed: bool,
     /// The UIDs of the pods that were removed while their containers ran.
@@ -46,6 +47,8 @@ pub(crate) struct State {
     pub silences: Silences,
     /// Whether the hosts have a simulated network, in which single links can be cut.
     pub has_network: bool,
+    /// The longest time between two transmissions of a segment, if the network loses packets.
+    pub max_backoff: Option<Span>,
     pub checks: BTreeMap<Name, Checks>,
     /// The checks of a fleet that has not been used yet.
     pub new_checks: Checks,
@@ -59,9 +62,14 @@ pub(crate) struct State {
     seen_signals: u64,
 }
 
-pub(crate) enum DriverCommand {
-    Start,
-    Kill,
+pub(crate) enum HostCommand {
+    StartDriver,
+    /// Starts the service at this index.
+    StartService(usize),
+    Kill(String),
+    PowerOff(String),
+    /// Resets the host's connections.
+    Reset(String),
 }
 
 /// The history of a run.
@@ -112,6 +120,8 @@ impl State {
         let mut world = World::new(world_config(seed));
         // The workers decide when they exit.
         world.set_stopping(Stopping::Never);
+        let services = simulation.services();
+        let starts = (0..services.len()).map(HostCommand::StartService);
         Self {
             fleet: simulation.fleet.clone(),
             seen_revision: world.revision(),
@@ -120,13 +130,18 @@ impl State {
             world,
             manifests: BTreeMap::new(),
             driver: None,
-            commands: vec![DriverCommand::Start],
+            commands: [HostCommand::StartDriver]
+                .into_iter()
+                .chain(starts)
+                .collect(),
+            services,
             pods_changed: false,
             finishes_instant: false,
             orphans: BTreeSet::new(),
             faults: ActiveFaults::default(),
             silences: Silences::default(),
             has_network: simulation.has_network(),
+            max_backoff: simulation.max_backoff(),
             checks: [(simulation.fleet.clone(), Checks::new(simulation))].into(),
             new_checks: Checks::new(simulation),
             watches: Arc::default(),

@@ -46,12 +46,19 @@ impl Workers {
         workers.find(|it| it.host == host).map(|it| &it.pod)
     }
 
+    /// Notifies the workers that take part in a reset of the host's connections.
+    pub fn reset_connections(&self, host: &str) {
+        let victims = self
+            .all
+            .values()
+            .filter(|it| host == DRIVER || it.host == host);
+        victims.for_each(|it| it.pod.reset_connection());
+    }
+
     /// Records that a worker has returned, and returns its host.
     pub fn on_exit(&mut self, state: &mut State, uid: &str, exit: Exit) -> Option<String> {
         let worker = self.all.get_mut(uid)?;
-        let error = exit.error.map(|it| format!(": {it}")).unwrap_or_default();
-        let event = format!("exits with code {}{error}", exit.code);
-        state.record_worker(&worker.pod, &event);
+        state.record_worker(&worker.pod, &exit.to_string());
         worker.exit_code = Some(exit.code);
         state.pods_changed = true;
         Some(worker.host.clone())
@@ -99,6 +106,7 @@ impl Workers {
         faults.frozen.extend(self.dead_hosts.iter().cloned());
         (faults.frozen).extend(state.silences.frozen_hosts.iter().cloned());
         faults.cuts.extend(state.silences.cuts.values().cloned());
+        (faults.full_disks).extend(state.silences.full_disks.keys().cloned());
         let paused_driver = state.is_driver_paused().then(|| DRIVER.to_owned());
         faults.frozen.extend(paused_driver);
         let victims = BTreeSet::from_iter(faults.victims());

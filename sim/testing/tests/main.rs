@@ -1,6 +1,8 @@
 //! Tests the simulation through its public API, and tests Evenkeel's runtime with it.
 
+mod connections;
 mod determinism;
+mod drains;
 #[path = "../examples/jobs/engine.rs"]
 mod engine;
 mod expectations;
@@ -18,5 +20,7 @@ mod runtime;
 mod scripts;
 mod seeded;
 mod silence;
+#[cfg(programs)]
+mod storage;
 mod workers;
 mod wrapper;

@@ -1,7 +1,11 @@
 //! Unmodified programs. Each test starts its own binary as the driver and as the workers.
 
-use evenkeel::{Event, Fleet, KubeCluster, KubeOptions, Notice, PodTemplate, Running, Shutdown};
+use evenkeel::{
+    Event, Fleet, KubeCluster, KubeOptions, Notice, PodTemplate, Running, Shutdown,
+    core::config::GroupConfig,
+};
 use evenkeel_testing::{Failure, Fault, Simulation};
+use serde_json::{Value, json};
 use std::{
     env,
     io::{Read, Write},
@@ -11,10 +15,10 @@ use std::{
 };
 use tokio::signal::unix::{SignalKind, signal};
 
-const IMAGE: &str = "worker:1";
+pub const IMAGE: &str = "worker:1";
 
 /// In a simulated process, runs its `main` and exits. In the test, returns the simulation.
-fn simulation(driver: impl AsyncFnOnce(), worker: impl AsyncFnOnce()) -> Simulation {
+pub fn simulation(driver: impl AsyncFnOnce(), worker: impl AsyncFnOnce()) -> Simulation {
     if let Ok(role) = env::var("EVENKEEL_FLEET").or_else(|_| env::var("ROLE")) {
         let runtime = tokio::runtime::Runtime::new().unwrap();
         match &*role {
@@ -35,20 +39,28 @@ fn arguments() -> [String; 3] {
     [thread::current().name().unwrap(), "--exact", "--nocapture"].map(String::from)
 }
 
-async fn start_fleet(image: &str) -> Running {
-    let cluster = KubeCluster::connect(&KubeOptions::default(), "engine").await;
+pub fn template(image: &str) -> PodTemplate {
     let command = ["/worker".to_owned()].into_iter().chain(arguments());
-    let template = PodTemplate::from_command(image, command).unwrap();
+    PodTemplate::from_command(image, command).unwrap()
+}
+
+async fn start_fleet(template: PodTemplate, config: GroupConfig) -> Running {
+    let cluster = KubeCluster::connect(&KubeOptions::default(), "engine").await;
     let fleet = Fleet::builder("engine").group("workers", 1, template);
+    let fleet = fleet.group_config("workers", config);
     fleet.start(std::sync::Arc::new(cluster.unwrap())).unwrap()
 }
 
-/// Runs a fleet for a minute, and prints its notices.
-async fn run_fleet(image: &str) {
-    let mut fleet = start_fleet(image).await;
+pub async fn run_fleet(image: &str) {
+    run_group(template(image), evenkeel::defaults::group(), 60).await;
+}
+
+/// Runs a fleet of one worker, and prints its notices.
+pub async fn run_group(template: PodTemplate, config: GroupConfig, seconds: u64) {
+    let mut fleet = start_fleet(template, config).await;
     let handle = fleet.handle.clone();
     tokio::spawn(async move {
-        tokio::time::sleep(Duration::from_secs(60)).await;
+        tokio::time::sleep(Duration::from_secs(seconds)).await;
         handle.shutdown(Shutdown::Delete)
     });
     while let Some(event) = fleet.events.recv().await {
@@ -64,12 +76,12 @@ async fn run_fleet(image: &str) {
     fleet.finished().await.unwrap();
 }
 
-async fn sigterm() {
+pub async fn sigterm() {
     signal(SignalKind::terminate()).unwrap().recv().await;
 }
 
 #[track_caller]
-fn failure(simulation: Simulation, expected: &str) -> Failure {
+pub fn failure(simulation: Simulation, expected: &str) -> Failure {
     let failure = simulation.try_check(0..10).unwrap_err();
     assert!(failure.message().contains(expected), "{failure}");
     assert!(
@@ -189,7 +201,7 @@ fn advice_for_an_unreached_situation_applies_to_programs() {
 #[test]
 fn omitted_registration_fails() {
     let driver = async || {
-        let mut fleet = start_fleet(IMAGE).await;
+        let mut fleet = start_fleet(template(IMAGE), evenkeel::defaults::group()).await;
         tokio::time::sleep(Duration::from_secs(100)).await;
         fleet.handle.shutdown(Shutdown::Delete).unwrap();
         fleet.finished().await.unwrap();
@@ -225,6 +237,61 @@ fn unknown_image_is_named() {
     let simulation = simulation(async || run_fleet("other:1").await, sigterm);
     let failure = failure(simulation, "has the image \"other:1\"");
     assert!(failure.message().contains(IMAGE), "{failure}");
+}
+
+#[test]
+fn part_of_a_pod_that_is_not_run_is_named() {
+    let driver = async || {
+        let (path, value): (String, Value) =
+            serde_json::from_str(&env::var("CHANGE").unwrap()).unwrap();
+        let template = template(IMAGE).with_change(|pod| {
+            let spec = &mut pod["spec"];
+            spec["volumes"] = json!([{"name": "settings", "configMap": {"name": "settings"}}]);
+            match path.as_str() {
+                "initContainers" => spec[&path] = json!([value]),
+                "containers" => spec[&path].as_array_mut().unwrap().push(value.clone()),
+                _ => spec["containers"][0][&path] = value.clone(),
+            }
+        });
+        run_group(template, evenkeel::defaults::group(), 60).await;
+    };
+    let (base, other) = (
+        simulation(driver, sigterm),
+        json!({"name": "other", "image": "other:1"}),
+    );
+    let secret = json!({"secretKeyRef": {"name": "secret", "key": "key"}});
+    let cases = [
+        (
+            "initContainers",
+            other.clone(),
+            "the init container \"other\"",
+        ),
+        ("containers", other, "the sidecar \"other\""),
+        (
+            "command",
+            json!(["/bin/sh", "-c", "worker"]),
+            "the shell command",
+        ),
+        (
+            "lifecycle",
+            json!({"preStop": {"sleep": {"seconds": 5}}}),
+            "a `preStop` hook",
+        ),
+        (
+            "env",
+            json!([{"name": "TOKEN", "valueFrom": secret}]),
+            "the variable \"TOKEN\"",
+        ),
+        (
+            "volumeMounts",
+            json!([{"name": "settings", "mountPath": "/s"}]),
+            "the `configMap` volume",
+        ),
+    ];
+    for (path, value, expected) in cases {
+        let change = json!([path, value]).to_string();
+        failure(base.clone().driver_env("CHANGE", &change), expected);
+    }
 }
 
 #[test]

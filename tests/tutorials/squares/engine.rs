@@ -70,12 +70,12 @@ async fn square(executor: &mut TcpStream, number: u64) -> io::Result<u64> {
     Ok(u64::from_be_bytes(square))
 }
 
-/// Squares numbers until the driver closes the connection.
+/// Squares numbers until the driver closes the connection, or goes silent.
 pub async fn executor(id: &str, driver: &str) -> io::Result<()> {
     let mut driver = TcpStream::connect(driver).await?;
     // Send the id, padded to 32 bytes.
     driver.write_all(format!("{id:32}").as_bytes()).await?;
-    while let Ok(number) = driver.read_u64().await {
+    while let Ok(Ok(number)) = timeout(LIMIT, driver.read_u64()).await {
         sleep(Duration::from_millis(500)).await;
         driver.write_u64(number * number).await?;
     }

@@ -1,6 +1,6 @@
 //! Reads the virtual clocks, and sleeps.
 
-use super::{Context, Result, Stop};
+use super::{Context, Result, Stop, timers::NANOS};
 use crate::{
     Millis,
     process::Wait,
@@ -17,7 +17,7 @@ const LONG_NAP: Millis = 50;
 impl Context<'_> {
     pub(super) fn clock_gettime(&mut self, id: i32, output: u64) -> Result {
         match id {
-            CLOCK_FILE => self.give(&self.machine.clocks.file),
+            CLOCK_FILE => self.give(&self.machine.clocks.file, 0),
             PANIC => Err(Stop::Fail("has panicked".to_owned())),
             _ => self.write_time(output, self.machine.clock(id)),
         }
@@ -37,6 +37,24 @@ impl Context<'_> {
         self.store_words(output, timespec(time))
     }
 
+    /// Reads seconds, and a fraction in units of `unit` nanoseconds.
+    pub(super) fn load_duration(&self, address: u64, unit: u32) -> Result<Duration> {
+        let [seconds, fraction] = self.load_words(address)?;
+        match fraction.saturating_mul(unit.into()) {
+            nanos @ ..1_000_000_000 if seconds as i64 >= 0 => {
+                Ok(Duration::new(seconds, nanos as u32))
+            }
+            _ => Err(Errno::EINVAL.into()),
+        }
+    }
+
+    pub(super) fn store_duration(&self, address: u64, time: Duration, unit: u32) -> Result {
+        self.store_words(
+            address,
+            [time.as_secs(), (time.subsec_nanos() / unit).into()],
+        )
+    }
+
     /// Reads an optional `timespec` that holds a duration.
     pub(super) fn timeout(&self, address: u64) -> Result<Option<Millis>> {
         self.timeout_since(address, Duration::ZERO)
@@ -47,8 +65,7 @@ impl Context<'_> {
         if address == 0 {
             return Ok(None);
         }
-        let [seconds, nanos] = self.load_words(address)?;
-        let time = Duration::from_secs(seconds).saturating_add(Duration::from_nanos(nanos));
+        let time = self.load_duration(address, NANOS)?;
         Ok(Some(rounded_up(time.saturating_sub(start))))
     }
 

@@ -1,209 +1,172 @@
-//! Real files. A process may read those of the machine, but change only its own.
+//! Opens, creates, renames and deletes real files. A process may read those of the machine, but change
+//! only those on its volumes.
 
-use super::{CWD, Context, Result, Stop};
-use crate::{Stream, descriptors::Object, directory::ROOT, sys::file_with};
-use libc::{O_ACCMODE, O_CREAT, O_RDONLY, O_TMPFILE, O_TRUNC, O_WRONLY};
+use super::{Context, Result, Stop, paths::PathAt, unsimulated};
+use crate::{
+    Stream,
+    descriptors::Object,
+    storage::{BLOCK_BYTES, Location, rebase},
+    sys::{self, file_with},
+};
+use libc::{O_ACCMODE, O_CREAT, O_EXCL, O_PATH, O_RDONLY, O_TMPFILE, O_TRUNC, O_WRONLY};
 use std::{
-    fs::{self, DirBuilder, File},
-    os::unix::{
-        ffi::OsStrExt as _,
-        fs::{DirBuilderExt as _, OpenOptionsExt as _},
-    },
-    path::{Path, PathBuf},
+    fs::{self, File, Permissions},
+    os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _},
+    path::Path,
 };
 use syscalls::Errno;
 
-/// The entries of `/proc` that are the same in each run. The others, and `/sys`, don't exist.
-const VISIBLE: [&str; 3] = ["/proc/self/exe", "/proc/self/fd", "/proc/self/maps"];
-
-/// The directories of the system's own files, such as certificates. Reading those takes no time.
-const SYSTEM: [&str; 3] = ["/etc", "/usr/lib", "/usr/share"];
-
-fn is_hidden(path: &Path) -> bool {
-    (path.starts_with("/proc") || path.starts_with("/sys"))
-        && !VISIBLE.iter().any(|it| path.starts_with(it))
-}
-
 impl Context<'_> {
-    /// Returns the link in `/proc` that leads to a descriptor's file.
-    pub(super) fn link_of(&self, descriptor: u64) -> PathBuf {
-        match descriptor as i32 {
-            libc::AT_FDCWD => self.process.tracee.path("cwd"),
-            number => self.process.tracee.path(&format!("fd/{number}")),
-        }
-    }
-
-    /// Returns the real path that a descriptor refers to.
-    pub(super) fn path_of(&self, descriptor: u64) -> Result<PathBuf> {
-        Ok(fs::read_link(self.link_of(descriptor)).map_err(|_| Errno::EBADF)?)
-    }
-
-    /// Returns the real path for the one at `address`, which may be relative to `directory`.
-    pub(super) fn resolve(&self, directory: u64, address: u64) -> Result<PathBuf> {
-        let mut path = self.load_path(address)?;
-        if path.is_relative() {
-            path = self.path_of(directory)?.join(path);
-        }
-        Ok(self.process.directory.to_real(&path))
-    }
-
-    pub(super) fn open(&mut self, directory: u64, address: u64, flags: i32, mode: u32) -> Result {
-        let path = self.resolve(directory, address)?;
-        let object = match path.to_str().unwrap_or_default() {
-            "/dev/null" => return Err(Stop::Continue),
+    pub(super) fn open(&mut self, (directory, address): PathAt, flags: i32, mode: u32) -> Result {
+        let given = self.load_path(address)?;
+        let location = self.resolve_path(directory as i32, &given)?;
+        let object = match location.path.to_str().unwrap_or_default() {
+            "/dev/null" => return self.give(&open_real(&location.path, flags)?, flags),
             "/dev/random" | "/dev/urandom" => Some(Object::Random),
-            "/dev/stdout" => Some(Object::Output(Stream::Stdout)),
-            "/dev/stderr" => Some(Object::Output(Stream::Stderr)),
-            _ if path == self.machine.config.output_path => {
+            "/dev/stdout" | "/proc/self/fd/1" => Some(Object::Output(Stream::Stdout)),
+            "/dev/stderr" | "/proc/self/fd/2" => Some(Object::Output(Stream::Stderr)),
+            _ if location.path == self.machine.config.output_path => {
                 self.machine.streams += 1;
                 Some(Object::Output(Stream::Opened(self.machine.streams)))
             }
             _ => None,
         };
         if let Some(object) = object {
-            return Ok(self.process.descriptors.open(object, false) as u64);
-        } else if is_hidden(&path) && !self.process.files.contains_key(&path) {
-            return Err(Errno::ENOENT.into());
+            self.open_object(object, flags)
         } else if flags & (O_ACCMODE | O_CREAT | O_TRUNC) != 0 {
-            return self.open_for_writing(&path, flags, mode);
+            self.open_for_writing(&location, flags, mode)
+        } else if let Some(text) = self.process.files.get(&location.path) {
+            self.give(&file_with(text.as_bytes())?, flags)
+        } else if given == location.real {
+            Err(Stop::Continue)
+        } else {
+            // Linux passes no descriptor with this flag to another process.
+            self.give(&open_real(&location.real, flags & !O_PATH)?, flags)
         }
-        let text = self.process.files.get(&path).ok_or(Stop::Continue)?;
-        let file = file_with(text.as_bytes())?;
-        self.give(&file)
     }
 
-    /// The kernel creates a new file itself, so that it knows the file's inode from the start.
-    fn open_for_writing(&mut self, path: &Path, flags: i32, mode: u32) -> Result {
-        self.require_own(path)?;
+    fn open_for_writing(&mut self, location: &Location, flags: i32, mode: u32) -> Result {
+        let (volume, path) = (location.writable()?, &location.real);
         let is_anonymous = flags & O_TMPFILE == O_TMPFILE;
-        if !is_anonymous && path.exists() {
-            if flags & O_TRUNC != 0 {
-                self.touch(path);
-            }
-            return Err(Stop::Continue);
+        let is_new = is_anonymous || flags & O_EXCL != 0 && flags & O_CREAT != 0 || !path.exists();
+        let file = open_real(path, flags)?;
+        if is_new {
+            file.set_permissions(self.permissions(mode))?;
+            let now = self.machine.time_of_day();
+            (self.machine.storage.inodes).create(&file.metadata()?, volume, now);
         }
-        let access = flags & O_ACCMODE;
-        let mut options = File::options();
-        options.read(access != O_WRONLY).write(access != O_RDONLY);
-        let file = options.custom_flags(flags).mode(mode).open(path)?;
-        let now = self.machine.time_of_day();
-        self.machine.inodes.create(&file.metadata()?, now);
-        if !is_anonymous {
+        if is_new && !is_anonymous {
             self.touch_parent(path);
+        } else if flags & O_TRUNC != 0 {
+            self.touch(&file.metadata()?);
         }
-        self.give(&file)
+        self.give(&file, flags)
     }
 
-    /// Returns a new descriptor of the process for a real file.
-    pub(super) fn give(&self, file: &File) -> Result {
-        let call = &self.process.threads[self.index].call;
-        Ok(self.process.tracee.add_file(call, file)?)
+    fn permissions(&self, mode: u32) -> Permissions {
+        Permissions::from_mode(mode & 0o7777 & !self.process.umask)
     }
 
-    pub(super) fn mkdir(&mut self, directory: u64, address: u64, mode: u32) -> Result {
-        let path = self.resolve(directory, address)?;
-        if path.exists() {
+    pub(super) fn umask(&mut self, mask: u32) -> Result {
+        Ok(std::mem::replace(&mut self.process.umask, mask & 0o777).into())
+    }
+
+    pub(super) fn mkdir(&mut self, path: PathAt, mode: u32) -> Result {
+        let location = self.resolve(path)?;
+        if location.real.exists() {
             return Err(Errno::EEXIST.into());
         }
-        self.require_own(&path)?;
-        DirBuilder::new().mode(mode).create(&path)?;
+        let (volume, path) = (location.writable()?, &location.real);
+        let has_space = self.machine.storage.reserve(volume, 0, BLOCK_BYTES) > 0;
+        if !has_space && path.parent().is_some_and(Path::is_dir) {
+            return Err(Errno::ENOSPC.into());
+        }
+        fs::create_dir(path)?;
+        fs::set_permissions(path, self.permissions(mode & 0o1777))?;
         let now = self.machine.time_of_day();
-        self.machine.inodes.create(&path.metadata()?, now);
-        self.touch_parent(&path);
+        (self.machine.storage.inodes).create(&path.metadata()?, volume, now);
+        self.touch_parent(path);
         Ok(0)
     }
 
-    pub(super) fn chmod(&self, directory: u64, address: u64) -> Result {
-        self.require_own(&self.resolve(directory, address)?)?;
+    pub(super) fn chmod(&mut self, path: PathAt, mode: u32) -> Result {
+        let location = self.resolve(path)?;
+        location.writable()?;
+        fs::set_permissions(location.real, Permissions::from_mode(mode))?;
+        Ok(0)
+    }
+
+    /// Lets Linux change the owner or the permissions of an open file.
+    pub(super) fn change_attributes(&mut self, descriptor: i32) -> Result {
+        if self.simulated(descriptor).is_some() {
+            return Err(unsimulated("`fchmod` or `fchown` for a socket or a pipe"));
+        }
+        self.locate(self.path_of(descriptor)?)?.writable()?;
         Err(Stop::Continue)
     }
 
-    pub(super) fn truncate(&mut self, address: u64) -> Result {
-        let path = self.resolve(CWD, address)?;
-        self.require_own(&path)?;
-        self.touch(&path);
-        Err(Stop::Continue)
+    pub(super) fn truncate(&mut self, path: PathAt, length: u64) -> Result {
+        i64::try_from(length).or(Err(Errno::EINVAL))?;
+        let location = self.resolve(path)?;
+        location.writable()?;
+        let file = open_real(&location.real, O_WRONLY)?;
+        file.set_len(length)?;
+        self.on_resize(&file.metadata()?);
+        Ok(0)
     }
 
-    /// Lets a call add or remove these paths, each with the directory that it is relative to.
-    pub(super) fn change_entries(&mut self, paths: &[(u64, u64)]) -> Result {
-        for &(directory, address) in paths {
-            let path = self.resolve(directory, address)?;
-            self.require_own(&path)?;
-            self.touch_parent(&path);
+    pub(super) fn unlink(&mut self, path: PathAt, flags: i32) -> Result {
+        let location = self.resolve(path)?;
+        // Libraries delete files that may not exist, wherever those are.
+        location.real.symlink_metadata()?;
+        location.writable()?;
+        match flags {
+            0 => fs::remove_file(&location.real)?,
+            libc::AT_REMOVEDIR if location.is_mount_point => return Err(Errno::EBUSY.into()),
+            libc::AT_REMOVEDIR => fs::remove_dir(&location.real)?,
+            _ => return Err(Errno::EINVAL.into()),
         }
-        Err(Stop::Continue)
+        self.touch_parent(&location.real);
+        Ok(0)
     }
 
-    pub(super) fn require_own(&self, path: &Path) -> Result<()> {
-        match self.process.directory.contains(path) {
-            true => Ok(()),
-            false => Err(Stop::Fail(format!(
-                "changes {}, but may write only to its working directory, which is also $TMPDIR",
-                path.display()
-            ))),
+    pub(super) fn rename(&mut self, from: PathAt, to: PathAt, flags: u32) -> Result {
+        let (from, to) = (self.resolve(from)?, self.resolve(to)?);
+        if from.is_mount_point || to.is_mount_point {
+            return Err(Errno::EBUSY.into());
+        } else if from.writable()? != to.writable()? {
+            return Err(Errno::EXDEV.into());
         }
+        sys::rename(&from.real, &to.real, flags)?;
+        let directory = &mut self.process.working_directory;
+        *directory = rebase(directory, &from.path, &to.path);
+        self.touch_parent(&from.real);
+        self.touch_parent(&to.real);
+        Ok(0)
     }
 
-    /// Sets the modification time of a file, if it exists.
-    fn touch(&mut self, path: &Path) {
-        if let Ok(real) = path.metadata() {
-            self.machine.inodes.get(&real).modified = self.machine.time_of_day();
+    pub(super) fn link(&mut self, from: PathAt, to: PathAt) -> Result {
+        let (from, to) = (self.resolve(from)?, self.resolve(to)?);
+        if from.volume.is_none() && from.path.starts_with("/proc/self/fd") {
+            return Err(unsimulated("`linkat` for an open file"));
+        } else if from.volume != Some(to.writable()?) {
+            from.real.metadata()?;
+            return Err(Errno::EXDEV.into());
         }
+        fs::hard_link(&from.real, &to.real)?;
+        self.touch_parent(&to.real);
+        Ok(0)
     }
 
     fn touch_parent(&mut self, path: &Path) {
-        self.touch(path.parent().unwrap_or(path));
-    }
-
-    pub(super) fn write_file(&mut self, descriptor: i32) -> Result {
-        self.touch(&self.link_of(descriptor as u64));
-        Err(Stop::Continue)
-    }
-
-    /// Without an `offset`, the call reads at the descriptor's position.
-    pub(super) fn read_file(
-        &mut self,
-        descriptor: i32,
-        length: u64,
-        offset: Option<u64>,
-    ) -> Result {
-        if self.process.speed.is_none() || !self.process.is_loaded {
-            return Err(Stop::Continue);
-        }
-        let path = self.path_of(descriptor as u64)?;
-        if !SYSTEM.iter().any(|it| path.starts_with(it)) {
-            // Only the process sees the result of the read.
-            let size = self.metadata_of(descriptor as u64)?.len();
-            let offset = offset.or_else(|| self.position(descriptor));
-            self.spend_time_on(length.min(size.saturating_sub(offset.unwrap_or(0))));
-        }
-        Err(Stop::Continue)
-    }
-
-    fn position(&self, descriptor: i32) -> Option<u64> {
-        let info = self.process.tracee.path(&format!("fdinfo/{descriptor}"));
-        let info = fs::read_to_string(info).ok()?;
-        info.split_whitespace().nth(1)?.parse().ok()
-    }
-
-    pub(super) fn readlink(&self, directory: u64, address: u64) -> Result {
-        // If its links were visible, a canonical path would name the real directory.
-        if Path::new(ROOT).starts_with(self.load_path(address)?) {
-            return Err(Errno::EINVAL.into());
-        }
-        match is_hidden(&self.resolve(directory, address)?) {
-            true => Err(Errno::ENOENT.into()),
-            false => Err(Stop::Continue),
+        if let Some(Ok(real)) = path.parent().map(Path::metadata) {
+            self.touch(&real);
         }
     }
+}
 
-    pub(super) fn getcwd(&self, output: u64, capacity: u64) -> Result {
-        let path = self.process.directory.to_virtual(&self.path_of(CWD)?);
-        let bytes = [path.as_os_str().as_bytes(), b"\0"].concat();
-        match bytes.len() as u64 <= capacity {
-            true => self.scatter(&[(output, capacity)], &bytes),
-            false => Err(Errno::ERANGE.into()),
-        }
-    }
+fn open_real(path: &Path, flags: i32) -> Result<File> {
+    let (access, mut options) = (flags & O_ACCMODE, File::options());
+    options.read(access != O_WRONLY).write(access != O_RDONLY);
+    Ok(options.custom_flags(flags).mode(0o600).open(path)?)
 }

@@ -8,7 +8,9 @@ use syscalls::Errno;
 pub type Buffer = (u64, u64);
 
 /// The most bytes that one call transfers.
-pub const MAX_TRANSFER: usize = 16 << 20;
+const MAX_TRANSFER: usize = 0x7fff_f000;
+/// The most buffers that one call takes.
+const MAX_BUFFERS: u64 = 1024;
 
 impl Context<'_> {
     pub(super) fn load<const N: usize>(&self, address: u64) -> Result<[u8; N]> {
@@ -59,20 +61,12 @@ impl Context<'_> {
 
     /// Reads an array of `iovec`.
     pub(super) fn buffers(&self, address: u64, count: u64) -> Result<Vec<Buffer>> {
+        if count > MAX_BUFFERS {
+            return Err(Errno::EINVAL.into());
+        }
         let mut words = self.process.tracee.memory.words_from(address);
         let mut next = || words.next().map(|(_, word)| word).ok_or(Errno::EFAULT);
         (0..count).map(|_| Ok((next()?, next()?))).collect()
-    }
-
-    /// Reads the buffers of a `msghdr`.
-    pub(super) fn message(&self, address: u64) -> Result<Vec<Buffer>> {
-        let [_, _, buffers, count, _, control_length] = self.load_words(address)?;
-        if control_length > 0 {
-            return Err(super::unsimulated(
-                "`sendmsg` or `recvmsg` with control messages",
-            ));
-        }
-        self.buffers(buffers, count)
     }
 
     /// Returns the first `limit` bytes of the buffers.
@@ -103,4 +97,14 @@ impl Context<'_> {
 pub fn total(buffers: &[Buffer]) -> usize {
     let lengths = buffers.iter().map(|(_, length)| *length as usize);
     lengths.fold(0, usize::saturating_add).min(MAX_TRANSFER)
+}
+
+/// Returns the buffers without their first `count` bytes.
+pub fn skip(buffers: &[Buffer], count: usize) -> Vec<Buffer> {
+    let mut count = count as u64;
+    Vec::from_iter(buffers.iter().map(|&(address, length)| {
+        let skipped = length.min(count);
+        count -= skipped;
+        (address + skipped, length - skipped)
+    }))
 }

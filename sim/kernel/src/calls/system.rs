@@ -1,7 +1,9 @@
 //! Describes the simulated machine, and gives its random bytes.
 
-use super::{Context, Result, Stop, memory::MAX_TRANSFER};
+use super::{Context, Result, Stop};
 
+/// The most random bytes that one call returns.
+const MAX_RANDOM_BYTES: usize = 32 << 20;
 const CPUS: u32 = 2;
 const MEMORY_BYTES: u64 = 16 << 30;
 const PR_GET_AUXV: i32 = 0x4155_5856;
@@ -10,7 +12,7 @@ const NAME_BYTES: usize = 65;
 
 impl Context<'_> {
     pub(super) fn random_bytes(&mut self, length: usize) -> Vec<u8> {
-        let mut bytes = vec![0; length.min(MAX_TRANSFER)];
+        let mut bytes = vec![0; length.min(MAX_RANDOM_BYTES)];
         self.machine.rng.fill(&mut bytes);
         bytes
     }
@@ -40,6 +42,12 @@ impl Context<'_> {
 
     pub(super) fn getcpu(&self, [cpu, node]: [u64; 2]) -> Result {
         self.zero(cpu, 4).and_then(|_| self.zero(node, 4))
+    }
+
+    /// A simulated process has no capabilities. Each version but the first has two words for each set.
+    pub(super) fn capget(&self, header: u64, output: u64) -> Result {
+        let is_first_version = u32::from_ne_bytes(self.load(header)?) == 0x1998_0330;
+        self.zero(output, if is_first_version { 12 } else { 24 })
     }
 
     pub(super) fn prctl(&self, option: i32, output: u64, length: u64) -> Result {

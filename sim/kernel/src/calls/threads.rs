@@ -1,19 +1,20 @@
-//! Starts, parks, signals and ends threads.
+//! Starts, parks and ends threads.
 
 use super::{Context, ERESTARTSYS, Result, Stop, unsimulated};
 use crate::process::{PID, Wait};
 use std::time::Duration;
 use syscalls::Errno;
 
-pub(super) fn clone(flags: u64) -> Result {
-    let thread = libc::CLONE_THREAD | libc::CLONE_CHILD_CLEARTID;
-    match flags as i32 & thread == thread {
-        true => Err(Stop::Continue),
-        false => Err(unsimulated("`clone` for a new process")),
-    }
-}
-
 impl Context<'_> {
+    pub(super) fn clone(&mut self, flags: i32) -> Result {
+        // A program that has no loader makes no call that marks its start.
+        self.process.is_loaded = true;
+        match flags & libc::CLONE_THREAD {
+            0 => Err(unsimulated("`clone` for a new process")),
+            _ => Err(Stop::Continue),
+        }
+    }
+
     pub(super) fn futex(&mut self, word: u64, operation: i32, value: u32, timeout: u64) -> Result {
         let start = match operation & libc::FUTEX_CMD_MASK {
             libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET => {
@@ -51,18 +52,6 @@ impl Context<'_> {
 
     pub(super) fn give_up_turn(&mut self) -> Result {
         self.process.current = None;
-        Ok(0)
-    }
-
-    /// A process sees no other one.
-    pub(super) fn kill(&mut self, pid: i32, thread: Option<u32>, signal: i32) -> Result {
-        if !(0..=libc::SIGRTMAX()).contains(&signal) {
-            return Err(Errno::EINVAL.into());
-        } else if pid != 0 && pid != PID as i32 {
-            return Err(Errno::ESRCH.into());
-        } else if signal != 0 {
-            self.process.signal(thread, signal);
-        }
         Ok(0)
     }
 }

@@ -1,10 +1,17 @@
-//! Delivers packets, holds them while their link is cut, and lets silent connections time out.
+//! Delivers packets, and drops those whose link is cut.
+//!
+//! A segment stays with its sender until it is acknowledged. The acknowledgment is not a packet: it takes
+//! effect when the segment arrives, unless the link back is cut. The timer for data runs only after a loss.
 
-use super::{Network, SocketId, socket::State};
-use crate::Millis;
+use super::{
+    Network, SocketId,
+    socket::{Progress, Socket, State},
+    timers::{Probes, Retry},
+};
+use crate::{Millis, descriptors::Edges};
 use std::{
-    collections::BTreeSet,
-    net::{Ipv4Addr, SocketAddrV4},
+    net::{Ipv4Addr, SocketAddr},
+    rc::Rc,
 };
 use syscalls::Errno;
 
@@ -12,170 +19,269 @@ pub(super) struct Packet {
     /// The hosts of the sender and of the receiver.
     link: (Ipv4Addr, Ipv4Addr),
     sender: SocketId,
-    /// Only a request for a connection has no receiver.
-    receiver: Option<SocketId>,
+    /// A request for a connection names its own sender.
+    receiver: SocketId,
+    sent_at: Millis,
     latency: Millis,
+    /// The position of a segment in its sender's stream.
+    sequence: Option<u64>,
+    /// The number of segments that the sender has received.
+    acknowledges: u64,
     payload: Payload,
 }
 
+#[derive(Clone)]
 pub(super) enum Payload {
-    Open {
-        from: SocketAddrV4,
-        to: SocketAddrV4,
-    },
+    Open { from: SocketAddr, to: SocketAddr },
     Accept,
-    Data(Vec<u8>),
+    Data(Rc<[u8]>),
     End,
+    Probe,
     Reset,
 }
 
 impl Network {
-    /// Replaces the pairs of a sender and a receiver between which no packet passes.
-    pub fn set_cuts(&mut self, cuts: BTreeSet<(Ipv4Addr, Ipv4Addr)>) {
-        if self.cuts == cuts {
-            return;
+    /// Appends a segment to the socket's stream.
+    pub(super) fn send(&mut self, id: SocketId, payload: Payload) {
+        let connection = &mut self.get(id).connection;
+        connection.unacknowledged.push_back(payload);
+        // After a timeout, TCP sends nothing new until its peer has answered.
+        if connection.retry.is_none_or(|it| it.count == 0) {
+            let index = connection.unacknowledged.len() - 1;
+            self.transmit_segment(id, index);
         }
-        self.cuts = cuts;
-        for id in Vec::from_iter(self.sockets.keys().copied()) {
-            self.update_silence(id);
-        }
-        // These packets are older than all that are in flight.
-        for packet in std::mem::take(&mut self.held) {
-            self.deliver(packet);
+        self.schedule(id);
+    }
+
+    /// Transmits the unacknowledged segment at `index`.
+    pub(super) fn transmit_segment(&mut self, id: SocketId, index: usize) {
+        let connection = &self.get(id).connection;
+        let sequence = connection.acknowledged + index as u64;
+        let payload = connection.unacknowledged[index].clone();
+        self.transmit_from(id, Some(sequence), payload);
+    }
+
+    /// Sends a packet that is never repeated, if the socket has a connection.
+    pub(super) fn signal(&mut self, id: SocketId, payload: Payload) {
+        if self.get(id).is_connected() {
+            self.transmit_from(id, None, payload);
         }
     }
 
-    pub(crate) fn next_due(&self) -> Option<Millis> {
-        let arrival = self.in_flight.first_key_value().map(|((at, _), _)| *at);
-        self.timeouts().map(|(at, _)| at).chain(arrival).min()
-    }
-
-    pub(crate) fn advance(&mut self, now: Millis) {
-        self.now = now;
-        while let Some(packet) = self.in_flight.first_entry().filter(|it| it.key().0 <= now) {
-            let packet = packet.remove();
-            self.deliver(packet);
-        }
-        for (_, id) in Vec::from_iter(self.timeouts().filter(|(at, _)| *at <= now)) {
-            self.send(id, Payload::Reset);
-            self.break_off(id, Errno::ETIMEDOUT);
-        }
-    }
-
-    fn timeouts(&self) -> impl Iterator<Item = (Millis, SocketId)> {
-        let silent = self.silent.iter();
-        silent.filter_map(|(id, since)| Some((self.sockets[id].gives_up_at(*since)?, *id)))
-    }
-
-    /// Starts or stops the timeouts of a socket, according to its link.
-    pub(super) fn update_silence(&mut self, id: SocketId) {
-        let socket = &self.sockets[&id];
-        let (host, peer) = (socket.host, socket.peer_host);
-        let is_cut = self.cuts.contains(&(host, peer)) || self.cuts.contains(&(peer, host));
-        if is_cut && !matches!(socket.state, State::Broken) {
-            self.silent.entry(id).or_insert(self.now);
-        } else if self.silent.remove(&id).is_some() {
-            self.get(id).unacknowledged_since = None;
-        }
-    }
-
-    /// Sends a packet to the socket's peer, if it has one.
-    pub(super) fn send(&mut self, sender: SocketId, payload: Payload) {
-        let socket = self.get(sender);
-        let receiver = match (&socket.state, &payload) {
-            (_, Payload::Open { .. }) => None,
-            (State::Connected(peer), _) => Some(*peer),
-            _ => return,
-        };
-        let (link, latency) = ((socket.host, socket.peer_host), socket.latency);
+    fn transmit_from(&mut self, sender: SocketId, sequence: Option<u64>, payload: Payload) {
+        let socket = &self.sockets[&sender];
         self.transmit(Packet {
-            link,
+            link: socket.link(),
             sender,
-            receiver,
-            latency,
+            receiver: socket.connection.peer.unwrap_or(sender),
+            sent_at: self.now,
+            latency: socket.connection.latency,
+            sequence,
+            acknowledges: socket.connection.delivered,
             payload,
         });
     }
 
     fn transmit(&mut self, packet: Packet) {
-        if packet.latency == 0 {
-            return self.deliver(packet);
-        }
         self.counter += 1;
         let key = (self.now + packet.latency, self.counter);
         self.in_flight.insert(key, packet);
     }
 
-    fn deliver(&mut self, packet: Packet) {
-        if self.cuts.contains(&packet.link) {
-            return self.held.push(packet);
+    /// Delivers the packets that have arrived. Those within a host arrive at once.
+    pub(super) fn deliver_due(&mut self) {
+        let now = self.now;
+        while let Some(packet) = self.in_flight.first_entry().filter(|it| it.key().0 <= now) {
+            let packet = packet.remove();
+            self.deliver(&packet);
         }
-        let receiver = packet.receiver.filter(|id| {
-            let socket = self.sockets.get(id);
-            socket.is_some_and(|it| !matches!(it.state, State::Broken))
-        });
-        let Some(id) = receiver else {
-            return self.answer_without_socket(&packet);
-        };
-        let socket = self.get(id);
-        match packet.payload {
-            Payload::Accept => socket.state = State::Connected(packet.sender),
-            Payload::Data(bytes) => socket.received.extend(bytes),
-            Payload::End => socket.is_read_closed = true,
-            Payload::Open { .. } | Payload::Reset => {
-                let error = match socket.state {
-                    State::Connecting => Errno::ECONNREFUSED,
-                    _ if socket.is_read_closed => Errno::EPIPE,
-                    _ => Errno::ECONNRESET,
-                };
-                return self.break_off(id, error);
-            }
-        }
-        self.notify(id);
     }
 
-    /// Accepts a request for a connection if a socket listens, and otherwise resets the sender.
-    fn answer_without_socket(&mut self, packet: &Packet) {
-        let (peer_host, host) = packet.link;
-        match packet.payload {
-            Payload::Open { from, to } => {
-                if let Some(listener) = self.listener(host, to) {
-                    let (id, options) = (self.socket(host), self.get(listener).options.clone());
-                    let socket = self.get(id);
-                    (socket.local, socket.remote) = (Some(to), Some(from));
-                    (socket.peer_host, socket.latency) = (peer_host, packet.latency);
-                    (socket.state, socket.options) = (State::Connected(packet.sender), options);
-                    if let State::Listening(queue) = &mut self.get(listener).state {
-                        queue.push_back(id);
-                    }
-                    self.notify(listener);
-                    self.update_silence(id);
-                    return self.send(id, Payload::Accept);
-                }
-            }
-            Payload::Accept | Payload::Data(_) => {}
-            Payload::End | Payload::Reset => return,
+    fn is_cut(&self, (from, to): (Ipv4Addr, Ipv4Addr)) -> bool {
+        self.cuts.contains(&(from, to)) || self.powered_off.contains(&to)
+    }
+
+    /// Returns a socket if it still belongs to its connection with `peer`.
+    pub(super) fn endpoint(&mut self, id: SocketId, peer: SocketId) -> Option<&mut Socket> {
+        let socket = self.sockets.get_mut(&id)?;
+        let is_open = !matches!(socket.state, State::Closed | State::Listening { .. });
+        (is_open && socket.connection.peer.unwrap_or(id) == peer).then_some(socket)
+    }
+
+    fn deliver(&mut self, packet: &Packet) {
+        let (id, (from, to)) = (packet.receiver, packet.link);
+        let can_answer = !self.is_cut((to, from));
+        if self.is_cut(packet.link) {
+            return self.lose(packet);
+        } else if let Payload::Open { from, to } = packet.payload
+            && id == packet.sender
+        {
+            return match can_answer {
+                true => self.open(packet, from, to),
+                false => self.lose(packet),
+            };
         }
+        let Some(socket) = self.endpoint(id, packet.sender) else {
+            return self.refuse(packet);
+        };
+        let connection = &mut socket.connection;
+        let is_next = packet.sequence == Some(connection.delivered);
+        // Nothing can read this data, and the peer must not take it for delivered.
+        let is_unwanted = connection.is_read_closed && connection.has_sent_end;
+        match &packet.payload {
+            Payload::Reset => return self.on_reset(id),
+            Payload::Data(_) if is_next && is_unwanted => {
+                self.finish(id, State::Closed, Some(Errno::ECONNRESET));
+                return self.refuse(packet);
+            }
+            Payload::Data(bytes) if is_next => connection.received.extend(&**bytes),
+            Payload::End if is_next => {
+                (connection.has_received_end, connection.is_read_closed) = (true, true)
+            }
+            Payload::Accept if is_next => socket.state = State::Connected,
+            _ => {}
+        }
+        connection.delivered += u64::from(is_next);
+        let delivered = connection.delivered;
+        match packet.payload {
+            Payload::Data(_) if is_next => self.notify(id, Edges::INPUT),
+            _ if is_next => self.notify(id, Edges::ALL),
+            _ => {}
+        }
+        if packet.sequence.is_some() {
+            self.acknowledge(id, packet.sender, packet.acknowledges);
+        }
+        if can_answer {
+            self.acknowledge(packet.sender, id, delivered);
+        }
+        self.lose(packet);
+    }
+
+    /// Starts the retransmissions of a segment, unless it has been acknowledged.
+    fn lose(&mut self, packet: &Packet) {
+        let Some(socket) = self.endpoint(packet.sender, packet.receiver) else {
+            return;
+        };
+        let connection = &mut socket.connection;
+        if packet.sequence >= Some(connection.acknowledged) {
+            connection.retry.get_or_insert(Retry::new(packet.sent_at));
+            self.schedule(packet.sender);
+        }
+    }
+
+    /// Notifies a socket that its peer has received `count` of its segments.
+    fn acknowledge(&mut self, id: SocketId, peer: SocketId, count: u64) {
+        let now = self.now;
+        let Some(socket) = self.endpoint(id, peer).filter(|it| it.is_connected()) else {
+            return;
+        };
+        let connection = &mut socket.connection;
+        connection.probes = Probes::new(now);
+        if count > connection.acknowledged {
+            (connection.unacknowledged).drain(..(count - connection.acknowledged) as usize);
+            connection.acknowledged = count;
+            if connection.retry.take().is_some() {
+                (0..connection.unacknowledged.len()).for_each(|it| self.transmit_segment(id, it));
+            }
+        }
+        let connection = &self.get(id).connection;
+        let has_ended = connection.has_sent_end && connection.has_received_end;
+        if has_ended && connection.unacknowledged.is_empty() {
+            match connection.has_ended_first {
+                true => self.finish(id, State::TimeWait, None),
+                false => self.finish(id, State::Closed, None),
+            }
+        }
+        self.schedule(id);
+    }
+
+    /// Accepts a request for a connection if a socket listens, and otherwise refuses it.
+    fn open(&mut self, packet: &Packet, from: SocketAddr, to: SocketAddr) {
+        let (client, (client_host, host)) = (packet.sender, packet.link);
+        // A client that has given up would not complete the handshake.
+        let socket = self.endpoint(client, client);
+        if socket.is_none_or(|it| it.connection.remote != Some(to)) {
+            return;
+        }
+        let Some(listener) = self.listener(host, from.port(), to) else {
+            return self.refuse(packet);
+        };
+        let Socket {
+            state: State::Listening { queue, backlog },
+            options,
+            is_v6,
+            ..
+        } = &self.sockets[&listener]
+        else {
+            unreachable!("the socket listens");
+        };
+        if queue.len() > *backlog {
+            return self.lose(packet);
+        }
+        let mut socket = Socket::new(host, *is_v6);
+        (socket.state, socket.progress) = (State::Connected, Progress::Reported);
+        socket.options = options.clone();
+        let connection = &mut socket.connection;
+        (connection.peer, connection.peer_host) = (Some(client), Some(client_host));
+        (connection.remote, connection.latency) = (Some(from), packet.latency);
+        (connection.delivered, connection.probes) = (1, Probes::new(self.now));
+        let id = self.insert(socket);
+        self.assign(id, to);
+        if let State::Listening { queue, .. } = &mut self.get(listener).state {
+            queue.push_back(id);
+        }
+        self.notify(listener, Edges::INPUT);
+        // The client repeats its request until the response arrives.
+        self.lose(packet);
+        self.get(client).connection.peer = Some(id);
+        self.send(id, Payload::Accept);
+    }
+
+    /// Answers a packet for which there is no socket.
+    fn refuse(&mut self, packet: &Packet) {
+        if matches!(packet.payload, Payload::Reset) {
+            return;
+        }
+        // The reset may be lost too.
+        self.lose(packet);
         self.transmit(Packet {
-            link: (host, peer_host),
-            receiver: Some(packet.sender),
+            link: (packet.link.1, packet.link.0),
+            sender: packet.receiver,
+            receiver: packet.sender,
+            sequence: None,
             payload: Payload::Reset,
             ..*packet
         });
     }
 
-    fn listener(&self, host: Ipv4Addr, to: SocketAddrV4) -> Option<SocketId> {
-        let id = *self.ports.get(&(host, to.port()))?;
-        let socket = &self.sockets[&id];
-        let ip = *socket.local?.ip();
-        let is_listening = matches!(socket.state, State::Listening(_));
-        (is_listening && (ip.is_unspecified() || ip == *to.ip())).then_some(id)
+    pub(super) fn on_reset(&mut self, id: SocketId) {
+        let socket = self.get(id);
+        let connection = &socket.connection;
+        let error = match socket.state {
+            State::Connecting => Some(Errno::ECONNREFUSED),
+            State::TimeWait => None,
+            _ if connection.has_received_end && !connection.has_sent_end => Some(Errno::EPIPE),
+            _ => Some(Errno::ECONNRESET),
+        };
+        self.finish(id, State::Closed, error);
     }
 
-    fn break_off(&mut self, id: SocketId, error: Errno) {
+    /// Ends a socket's connection. Its process can still read what it has received.
+    pub(super) fn finish(&mut self, id: SocketId, state: State, error: Option<Errno>) {
         let socket = self.get(id);
-        (socket.state, socket.error) = (State::Broken, Some(error));
-        self.silent.remove(&id);
-        self.notify(id);
+        let (was_closed, is_released) = (socket.is_closed(), matches!(state, State::Closed));
+        (socket.state, socket.error) = (state, error.or(socket.error));
+        let connection = &mut socket.connection;
+        (connection.is_read_closed, connection.is_write_closed) = (true, true);
+        connection.unacknowledged.clear();
+        if is_released && socket.is_orphan {
+            return self.remove(id);
+        } else if is_released {
+            self.release_port(id);
+        }
+        if !was_closed {
+            self.notify(id, Edges::ALL);
+        }
+        self.schedule(id);
     }
 }

@@ -12,19 +12,16 @@ const AUDIT_ARCH_X86_64: u32 = 0xc000_003e;
 /// The calls that affect only their own process, don't wait for another thread, and have the same
 /// result in each run.
 const UNSIMULATED: &[Sysno] = &[
-    Sysno::access,
     Sysno::arch_prctl,
     Sysno::brk,
-    Sysno::chdir,
-    Sysno::faccessat,
-    Sysno::faccessat2,
     Sysno::fadvise64,
-    Sysno::fchdir,
-    Sysno::fchmod,
     Sysno::flock,
     Sysno::getegid,
     Sysno::geteuid,
     Sysno::getgid,
+    Sysno::getgroups,
+    Sysno::getresgid,
+    Sysno::getresuid,
     Sysno::getrlimit,
     Sysno::getuid,
     Sysno::madvise,
@@ -32,14 +29,14 @@ const UNSIMULATED: &[Sysno] = &[
     Sysno::mmap,
     Sysno::mprotect,
     Sysno::mremap,
-    Sysno::msync,
     Sysno::munmap,
     Sysno::prlimit64,
     Sysno::rt_sigaction,
+    Sysno::rt_sigpending,
     Sysno::rt_sigprocmask,
     Sysno::rt_sigreturn,
+    Sysno::setrlimit,
     Sysno::sigaltstack,
-    Sysno::umask,
 ];
 
 pub fn program() -> Vec<sock_filter> {

@@ -5,6 +5,7 @@
 mod affinity;
 mod alarm;
 mod clocks;
+mod files;
 mod filter;
 #[path = "../../preload/interface.rs"]
 mod interface;
@@ -14,12 +15,12 @@ mod spawn;
 pub use affinity::OneCpu;
 pub use alarm::Alarm;
 pub use clocks::SharedClocks;
+pub use files::{access, file_with, link_to, rename, status_flags};
 pub use interface::{BACKTRACE, CLOCK_FILE, PANIC};
 
 use memory::Memory;
 use std::{
     fs::{self, File},
-    io::{self, Write as _},
     mem,
     os::fd::{AsRawFd as _, FromRawFd as _, OwnedFd},
     path::PathBuf,
@@ -84,8 +85,8 @@ impl Tracee {
                 // A signal has withdrawn the call.
                 Err(_) => continue,
             }
-            let (is_asleep, cpu_time) = self.activity(tid).unwrap_or_default();
-            asleep += alarm::INTERVAL * u32::from(is_asleep);
+            let (state, cpu_time) = self.activity(tid).unwrap_or_default();
+            asleep += alarm::INTERVAL * u32::from(state == 'S');
             if cpu_time.saturating_sub(*first_cpu_time.get_or_insert(cpu_time)) >= limit {
                 return Err(Silence::Spins);
             } else if asleep >= limit {
@@ -138,14 +139,29 @@ impl Tracee {
         _ = unsafe { self.request(libc::SECCOMP_IOCTL_NOTIF_SEND, &raw mut response) };
     }
 
-    /// Gives an open file to the process that has stopped at `call`, and returns its descriptor there.
-    pub fn add_file(&self, call: &Call, file: &File) -> Result<u64, Errno> {
+    /// Returns the open file of one of the process's descriptors.
+    pub fn copy_file(&self, descriptor: i32) -> Result<File, Errno> {
+        // SAFETY: The call takes no pointers.
+        let copy = unsafe { syscall!(Sysno::pidfd_getfd, self.pidfd.as_raw_fd(), descriptor, 0) }?;
+        // SAFETY: The descriptor is new, so nothing else owns it.
+        Ok(unsafe { File::from_raw_fd(copy as i32) })
+    }
+
+    /// Gives an open file to the process that has stopped at `call`, and returns its descriptor there,
+    /// which is `number` or else the lowest free one. Of the `flags`, only `O_CLOEXEC` counts.
+    pub fn add_file(
+        &self,
+        call: &Call,
+        file: &File,
+        number: Option<i32>,
+        flags: i32,
+    ) -> Result<u64, Errno> {
         let mut request = libc::seccomp_notif_addfd {
             id: call.id,
-            flags: 0,
+            flags: number.map_or(0, |_| libc::SECCOMP_ADDFD_FLAG_SETFD as u32),
             srcfd: file.as_raw_fd() as u32,
-            newfd: 0,
-            newfd_flags: 0,
+            newfd: number.unwrap_or(0) as u32,
+            newfd_flags: (flags & libc::O_CLOEXEC) as u32,
         };
         // SAFETY: The request takes this structure.
         unsafe { self.request(libc::SECCOMP_IOCTL_NOTIF_ADDFD, &raw mut request) }
@@ -169,13 +185,27 @@ impl Tracee {
         _ = unsafe { syscall!(Sysno::tgkill, self.pid, tid, signal) };
     }
 
-    /// Returns whether a signal is in one of a thread's sets, such as `SigBlk`.
-    pub fn has_signal_in(&self, tid: u32, set: &str, signal: i32) -> bool {
+    /// Sends a signal that all threads block.
+    pub fn signal_process(&self, signal: i32) {
+        // SAFETY: The call takes no pointers. The id is this process's until it is reaped.
+        _ = unsafe { syscall!(Sysno::kill, self.pid, signal) };
+    }
+
+    /// Waits until a stopped thread that a signal has woken sleeps again. Before commit cce436aafc2a,
+    /// Linux would repeat the thread's call if the reply came earlier.
+    pub fn wait_until_asleep(&self, tid: u32) {
+        while self.activity(tid).is_some_and(|(state, _)| state == 'R') {
+            thread::yield_now();
+        }
+    }
+
+    /// Returns one of a thread's sets of signals, such as `SigBlk`.
+    pub fn signals(&self, tid: u32, set: &str) -> u64 {
         let status = fs::read_to_string(self.path(&format!("task/{tid}/status")));
         let status = status.unwrap_or_default();
         let mask = status.lines().find_map(|line| line.strip_prefix(set));
         let mask = mask.and_then(|it| u64::from_str_radix(it[1..].trim(), 16).ok());
-        mask.is_some_and(|mask| mask >> (signal - 1) & 1 == 1)
+        mask.unwrap_or(0)
     }
 
     /// Waits until Linux has cleared the word at `address`, as it does when a thread has exited.
@@ -195,12 +225,15 @@ impl Tracee {
         format!("/proc/{}/{entry}", self.pid).into()
     }
 
-    /// Returns whether a thread sleeps, and its CPU time.
-    fn activity(&self, tid: u32) -> Option<(bool, Duration)> {
+    /// Returns the letter of a thread's state, and its CPU time.
+    fn activity(&self, tid: u32) -> Option<(char, Duration)> {
         let stat = fs::read_to_string(self.path(&format!("task/{tid}/stat"))).ok()?;
         let fields = Vec::from_iter(stat.rsplit_once(") ")?.1.split(' '));
         let ticks = |index: usize| fields.get(index)?.parse::<u32>().ok();
-        Some((fields[0] == "S", CLOCK_TICK * (ticks(11)? + ticks(12)?)))
+        Some((
+            fields[0].chars().next()?,
+            CLOCK_TICK * (ticks(11)? + ticks(12)?),
+        ))
     }
 
     fn reap(&mut self) -> i32 {
@@ -236,13 +269,7 @@ fn wait(pid: i32) -> i32 {
     status
 }
 
-/// Returns a file that exists only in memory.
-pub fn file_with(content: &[u8]) -> io::Result<File> {
-    // SAFETY: The name is a C string.
-    let descriptor = unsafe { syscall!(Sysno::memfd_create, c"file".as_ptr(), libc::MFD_CLOEXEC) }?;
-    // SAFETY: The descriptor is new, so nothing else owns it.
-    let mut file = unsafe { File::from_raw_fd(descriptor as i32) };
-    file.write_all(content)?;
-    io::Seek::rewind(&mut file)?;
-    Ok(file)
+/// Returns a signal's bit in a set.
+pub fn signal_bit(signal: i32) -> u64 {
+    1 << (signal - 1)
 }

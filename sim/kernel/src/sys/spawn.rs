@@ -198,7 +198,14 @@ fn restrict(setup: &mut Setup) -> Result<(), (&'static str, Errno)> {
     let (mode, filter) = (libc::SECCOMP_SET_MODE_FILTER, &raw const setup.filter);
     // SAFETY: The filter points to its instructions.
     let listener = unsafe { syscall!(Sysno::seccomp, mode, flags, filter) };
-    let listener = listener.map_err(|it| ("seccomp(2) with a listener, from Linux 5.19", it))?;
+    let listener = listener.map_err(|error| match error {
+        Errno::EBUSY => (
+            "seccomp(2), because the test already runs under a listener, as in WSL2 with mirrored \
+             networking",
+            error,
+        ),
+        _ => ("seccomp(2) with a listener, from Linux 5.19", error),
+    })?;
     setup.listener = Some(listener as RawFd);
     Ok(())
 }

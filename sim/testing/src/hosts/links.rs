@@ -9,9 +9,10 @@ pub(crate) struct HostFaults {
     /// The hosts that neither run nor answer.
     pub frozen: BTreeSet<String>,
     pub cuts: Vec<Cut>,
+    pub full_disks: BTreeSet<String>,
 }
 
-/// Separates some workers from their peers. Messages wait until the cut heals, as with TCP.
+/// Separates some hosts from their peers. Their messages arrive after the cut has healed, as with TCP.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Cut {
     pub hosts: BTreeSet<String>,

@@ -23,6 +23,8 @@ pub(crate) struct Lockstep {
     /// The hosts by the time of their next turn, and then in the order of their insertion.
     queue: BTreeMap<(Time, u64), Box<Host>>,
     frozen: BTreeMap<Rc<str>, Box<Host>>,
+    /// The processes that have lost their machine. Dropping one would close its channels.
+    dead: BTreeMap<Rc<str>, Box<Host>>,
     insertions: u64,
     last_host: Rc<str>,
     max_latency: Span,
@@ -44,6 +46,7 @@ impl Lockstep {
         Self {
             queue: BTreeMap::new(),
             frozen: BTreeMap::new(),
+            dead: BTreeMap::new(),
             insertions: 0,
             last_host: "".into(),
             max_latency,
@@ -84,6 +87,12 @@ impl Hosts for Lockstep {
     fn kill(&mut self, name: &str) {
         self.remove(name);
         self.frozen.remove(name);
+        self.dead.remove(name);
+    }
+
+    fn power_off(&mut self, name: &str) {
+        let host = self.remove(name).or_else(|| self.frozen.remove(name));
+        self.dead.extend(host.map(|it| (it.name.clone(), it)));
     }
 
     /// Channels cannot be cut, so a worker that is cut off is frozen too.

@@ -24,8 +24,11 @@ pub(crate) trait Hosts {
     /// Drops all tasks of the host's process.
     fn kill(&mut self, host: &str);
 
-    /// Ends the process of a host that is frozen permanently. Its peers receive nothing.
-    fn power_off(&mut self, _host: &str) {}
+    /// Ends a process with its machine. Its peers receive nothing.
+    fn power_off(&mut self, host: &str);
+
+    /// Resets both ends of the host's connections, if the hosts have a network.
+    fn reset_connections(&mut self, _host: &str) {}
 
     /// Replaces the lasting faults. The clock of a frozen host keeps advancing.
     fn set_faults(&mut self, now: Time, faults: HostFaults);

@@ -123,8 +123,23 @@ impl Hosts for Turmoil {
         self.sim.crash(host);
     }
 
+    /// A partition drops the segments with which the crash would close the host's connections.
     fn power_off(&mut self, host: &str) {
+        let peers = Vec::from_iter(self.hosts.keys().filter(|peer| *peer != host));
+        peers
+            .iter()
+            .for_each(|peer| self.sim.partition(host, &***peer));
         self.sim.crash(host);
+        peers
+            .iter()
+            .for_each(|peer| self.sim.repair(host, &***peer));
+        for &(a, b) in &self.held {
+            self.sim.hold(a, b);
+        }
+    }
+
+    fn reset_connections(&mut self, host: &str) {
+        crate::turmoil::reset_connections(self.sim.lookup(host));
     }
 
     fn set_faults(&mut self, _: Time, faults: HostFaults) {

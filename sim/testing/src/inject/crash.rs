@@ -2,7 +2,8 @@
 
 use crate::{
     Fault,
-    state::{DriverCommand, State},
+    hosts::DRIVER,
+    state::{HostCommand, State},
     trace::seconds,
 };
 use evenkeel::Span;
@@ -31,15 +32,20 @@ pub(crate) struct Crash {
 
 impl State {
     /// Returns `None` if no driver is running.
-    pub(super) fn crash_driver(&mut self, downtime: Span) -> Option<()> {
+    pub fn crash_driver(&mut self, downtime: Span) -> Option<()> {
+        self.end_driver(HostCommand::Kill(DRIVER.to_owned()), downtime)
+    }
+
+    /// Ends the driver's process with `command`, and starts the next one after `downtime`.
+    pub(super) fn end_driver(&mut self, command: HostCommand, downtime: Span) -> Option<()> {
         self.driver.take()?;
         self.faults.ends.remove("pause");
         self.pods_changed = true;
         self.finishes_instant = false;
         self.each_fleet(|fleet| fleet.check_driver_ended());
-        self.commands.push(DriverCommand::Kill);
+        self.commands.push(command);
         self.set_timer(self.now().after(downtime), |state| {
-            state.commands.push(DriverCommand::Start);
+            state.commands.push(HostCommand::StartDriver);
         });
         Some(())
     }

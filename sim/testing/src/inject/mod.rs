@@ -2,9 +2,11 @@
 //! `Injector` applies those of the cluster.
 
 mod crash;
+mod machines;
 mod silence;
 
 pub(crate) use crash::{Crash, Moment};
+pub(crate) use machines::{MachineFault, Service};
 pub(crate) use silence::{REQUESTS, RESPONSES, Silence, Silences};
 
 use crate::{
@@ -52,6 +54,7 @@ impl Injection {
             Self::Generated(_, effect) | Self::Scripted(_, effect) => match effect {
                 Effect::Plain(event) => event.lasts(),
                 Effect::Silence { kind, lasts, .. } => kind.duration(*lasts),
+                Effect::Machine { kind, lasts, .. } => kind.duration(*lasts),
                 Effect::Crash(crash) => crash.downtime,
             },
             Self::Custom(..) => Span(0),
@@ -85,6 +88,11 @@ impl State {
                         victim,
                         lasts,
                     } => self.silence(kind, victim, lasts),
+                    Effect::Machine {
+                        kind,
+                        victim,
+                        lasts,
+                    } => self.fail_machine(kind, victim, lasts),
                 };
                 let recorded = description.map(|it| self.record_fault(Some(*fault), it));
                 recorded.is_some()

@@ -59,6 +59,8 @@ pub(crate) struct Silences {
     /// The nodes that seem to be down, but whose workers run.
     pub unreachable_nodes: BTreeSet<String>,
     pub frozen_hosts: BTreeSet<String>,
+    /// The hosts whose disks are full, each with the end of that.
+    pub full_disks: BTreeMap<String, Time>,
     /// Each cut by its number.
     pub cuts: BTreeMap<usize, Cut>,
 }
@@ -170,7 +172,7 @@ impl State {
     }
 
     /// Stops a host's process until `end`, or forever. Returns `None` if it is already stopped.
-    fn freeze(&mut self, host: String, end: Option<Time>) -> Option<()> {
+    pub(super) fn freeze(&mut self, host: String, end: Option<Time>) -> Option<()> {
         (self.silences.frozen_hosts.insert(host.clone())).then_some(())?;
         if let Some(end) = end {
             self.heal_at(end, move |state| {
@@ -180,7 +182,7 @@ impl State {
         Some(())
     }
 
-    fn heal_at(&mut self, at: Time, heal: impl FnOnce(&mut Self) + Send + 'static) {
+    pub(super) fn heal_at(&mut self, at: Time, heal: impl FnOnce(&mut Self) + Send + 'static) {
         self.set_timer(at, |state| {
             state.pods_changed = true;
             heal(state);
@@ -234,6 +236,7 @@ impl State {
         let hosts = pods.iter().filter_map(|pod| pod.status.pod_ip.clone());
         let (number, hosts) = (self.log.faults.len(), hosts.collect());
         self.silences.cuts.insert(number, Cut { hosts, shape });
+        self.excuse_retransmissions(end);
         if self.has_network && shape.peers != Peers::Driver {
             // Other workers may wait for these.
             let lasts = end.since(self.now());

@@ -1,4 +1,4 @@
-//! Starts, signals and kills the real processes, and passes on what they do.
+//! Spawns, signals and kills the real processes, and passes on what they do.
 
 use super::{
     Programs, api,
@@ -7,26 +7,23 @@ use super::{
     socket::Sockets,
 };
 use crate::{
-    Pod, Simulation,
+    Simulation,
     cluster::{Connection, CurrentConnection},
     failure::{BACKTRACE_HEADING, output_directory},
     hosts::{DRIVER, Hosts, Program, links::HostFaults, lockstep::Lockstep},
     outcome::Exit,
-    pod::expand_text,
     shared,
     state::{State, lock},
     trace::Entry,
 };
 use evenkeel::{Span, Time, fake::World};
 use evenkeel_kernel::{Command, Config, Event, Kernel, Stream};
-use evenkeel_runtime::FLIGHT_ENV_VAR;
 use futures::FutureExt as _;
 use std::{
     cell::{OnceCell, RefCell},
     collections::{BTreeMap, BTreeSet},
-    future::{pending, poll_fn},
+    future::poll_fn,
     net::Ipv4Addr,
-    path::Path,
     pin::pin,
     rc::Rc,
     task::{Context, Poll, Waker},
@@ -34,10 +31,8 @@ use std::{
 };
 
 /// An address outside the range of the fake cluster's pods.
-const DRIVER_ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 16, 0, 2);
-/// A process's directory is also its home.
-const KUBECONFIG: &str = ".kube/config";
-const FLIGHT_PATH: &str = "/dev/flight";
+pub(super) const DRIVER_ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 16, 0, 2);
+pub(super) const FLIGHT_PATH: &str = "/dev/flight";
 /// The limits beyond which a thread counts as spinning.
 const MAX_TURN: Duration = Duration::from_secs(10);
 const MAX_CALLS: u64 = 1_000_000;
@@ -50,15 +45,14 @@ pub(crate) struct Machines {
     /// Runs the API server's connections.
     api: Lockstep,
     faults: HostFaults,
-    dead: BTreeSet<Ipv4Addr>,
     now: Time,
     /// Whether a process may have to start, or to receive SIGTERM.
     needs_poll: bool,
 }
 
 /// The state that the hosts share with the futures that stand for their processes.
-struct Shared {
-    programs: Programs,
+pub(super) struct Shared {
+    pub programs: Programs,
     situations: Vec<String>,
     sockets: Rc<Sockets>,
     processes: RefCell<BTreeMap<Ipv4Addr, Process>>,
@@ -75,7 +69,7 @@ struct Process {
     exit: Option<Exit>,
 }
 
-fn current() -> Rc<Shared> {
+pub(super) fn current() -> Rc<Shared> {
     let current = shared::<Current>().0.get().cloned();
     current.expect("the hosts exist before their processes")
 }
@@ -86,75 +80,20 @@ pub(super) fn connection() -> Connection {
     connection.expect("a driver has started")
 }
 
-fn address_of(host: &str) -> Ipv4Addr {
+pub(super) fn address_of(host: &str) -> Ipv4Addr {
     match host {
         DRIVER => DRIVER_ADDRESS,
         pod => pod.parse().expect("the fake cluster has IPv4 addresses"),
     }
 }
 
-/// Runs the driver's program until it exits.
-pub(crate) async fn run_driver() -> Exit {
-    let shared = current();
-    let (program, args) = (shared.programs.driver.clone()).expect("`check` requires a driver");
-    let defaults = [
-        ("POD_IP", DRIVER_ADDRESS.to_string()),
-        (FLIGHT_ENV_VAR, FLIGHT_PATH.to_owned()),
-    ];
-    let mut env = BTreeMap::from(defaults.map(|(name, value)| (name.to_owned(), value)));
-    env.extend(shared.programs.env.clone());
-    let args = args.iter().map(|it| expand_text(it, &env));
-    // The host's name becomes that of the Lease's holder.
-    let hostname = connection().state().next_holder();
-    let command = Command {
-        args: [name_of(&program)].into_iter().chain(args).collect(),
-        program,
-        env,
-        host: DRIVER_ADDRESS,
-        hostname,
-        files: [(KUBECONFIG.into(), api::kubeconfig())].into(),
-        speed: None,
-    };
-    shared
-        .run(command, "the driver".to_owned(), pending())
-        .await
-}
-
-/// Runs the program of a pod's image until it exits.
-pub(crate) async fn run_worker(pod: Pod) -> Exit {
-    let (shared, container) = (current(), pod.container());
-    let Some(program) = shared.programs.images.get(&container.image) else {
-        let message = format!(
-            "pod {} has the image {:?}\nName its program with `Simulation::image`. The known images are {:?}.",
-            pod.name(),
-            container.image,
-            shared.programs.images.keys()
-        );
-        connection().state().fail("image", message);
-        return pending().await;
-    };
-    let entry_point = container.command.is_empty().then(|| name_of(program));
-    let words = container.command.iter().chain(&container.args).cloned();
-    let command = Command {
-        program: program.clone(),
-        args: entry_point.into_iter().chain(words).collect(),
-        env: container.env.clone(),
-        host: address_of(pod.host()),
-        hostname: pod.name().to_owned(),
-        files: BTreeMap::new(),
-        speed: shared.programs.speed,
-    };
-    let name = connection().state().name_of(&pod);
-    shared.run(command, name, pod.terminated()).await
-}
-
-fn name_of(program: &Path) -> String {
-    let name = program.file_name().unwrap_or_default();
-    name.to_string_lossy().into_owned()
-}
-
 impl Shared {
-    async fn run(&self, command: Command, name: String, sigterm: impl Future<Output = ()>) -> Exit {
+    pub async fn run(
+        &self,
+        command: Command,
+        name: String,
+        sigterm: impl Future<Output = ()>,
+    ) -> Exit {
         if let Err(error) = self.sockets.kernel().spawn(&command) {
             let message = format!("{} cannot be started: {error}", command.program.display());
             connection().state().fail("start", message);
@@ -238,19 +177,21 @@ impl Shared {
 impl Machines {
     pub fn new(simulation: &Simulation, programs: &Programs, seed: u64, latency: Span) -> Self {
         let suffixes = ["", ".default", ".default.svc", ".default.svc.cluster.local"];
-        let services = programs.services.iter();
-        let names = services.flat_map(|name| suffixes.map(|suffix| format!("{name}{suffix}")));
+        let services = programs.services.iter().map(|name| (name, DRIVER_ADDRESS));
+        let services = services.chain(programs.supporting.iter().map(|it| (&it.name, it.address)));
+        let names =
+            services.flat_map(|(name, ip)| suffixes.map(|suffix| (format!("{name}{suffix}"), ip)));
         let kernel = Kernel::new(Config {
             seed,
             max_latency: latency.0,
             epoch: World::wall(Time(0)).into(),
             directory: output_directory().join("processes"),
-            names: names.map(|name| (name, DRIVER_ADDRESS)).collect(),
+            names: names.collect(),
             output_path: FLIGHT_PATH.into(),
             max_turn: MAX_TURN,
             max_calls: MAX_CALLS,
         });
-        let kernel = kernel.expect("the test can create a timer and a file in memory");
+        let kernel = kernel.expect("the test can create a timer and files");
         let shared = Rc::new(Shared {
             programs: programs.clone(),
             situations: simulation.sometimes.clone(),
@@ -265,7 +206,6 @@ impl Machines {
             mains: BTreeMap::new(),
             api,
             faults: HostFaults::default(),
-            dead: BTreeSet::new(),
             now: Time(0),
             needs_poll: false,
         }
@@ -281,6 +221,8 @@ impl Machines {
         let mut kernel = self.shared.sockets.kernel();
         let frozen = BTreeSet::from_iter(self.faults.frozen.iter().map(|it| address_of(it)));
         kernel.freeze(|host| frozen.contains(&host));
+        let full = BTreeSet::from_iter(self.faults.full_disks.iter().map(|it| address_of(it)));
+        kernel.fill_disks(|host| full.contains(&host));
         let named = |address: Ipv4Addr| match address {
             DRIVER_ADDRESS => (address, DRIVER.to_owned()),
             pod => (address, pod.to_string()),
@@ -288,11 +230,11 @@ impl Machines {
         let hosts = kernel.network().hosts();
         let hosts = Vec::from_iter(hosts.filter(|it| it != api::ADDRESS.ip()).map(named));
         let cut_off = self.faults.cuts.iter().flat_map(|cut| &cut.hosts);
-        let victims = (cut_off.map(|it| address_of(it))).chain(self.dead.iter().copied());
+        let victims = cut_off.map(|it| address_of(it));
         let mut cuts = BTreeSet::new();
         for victim in victims.map(named) {
             for (from, to) in hosts.iter().flat_map(|it| [(&victim, it), (it, &victim)]) {
-                if self.dead.contains(&victim.0) || self.faults.is_cut(&from.1, &to.1) {
+                if self.faults.is_cut(&from.1, &to.1) {
                     cuts.insert((from.0, to.0));
                 }
             }
@@ -315,9 +257,17 @@ impl Hosts for Machines {
     }
 
     fn power_off(&mut self, host: &str) {
-        self.dead.insert(address_of(host));
-        self.apply_faults();
+        let restored = self.shared.sockets.kernel().power_off(address_of(host));
+        restored.expect("the test can write to its own directory");
         self.kill(host);
+    }
+
+    fn reset_connections(&mut self, host: &str) {
+        self.shared
+            .sockets
+            .kernel()
+            .network()
+            .reset_connections(address_of(host));
     }
 
     fn set_faults(&mut self, _: Time, faults: HostFaults) {

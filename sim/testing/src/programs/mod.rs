@@ -7,14 +7,18 @@
 mod api;
 mod flight;
 mod hosts;
+mod manifest;
 mod output;
 mod socket;
+mod start;
 
-pub(crate) use hosts::{Machines, run_driver, run_worker};
+pub(crate) use hosts::Machines;
+pub(crate) use start::{run_driver, run_service, run_worker};
 
-use crate::Simulation;
+use crate::{Simulation, inject::Service};
 use std::{
     collections::BTreeMap,
+    net::Ipv4Addr,
     num::NonZeroU64,
     path::{self, Path, PathBuf},
 };
@@ -26,9 +30,33 @@ pub(crate) struct Programs {
     pub driver: Option<(PathBuf, Vec<String>)>,
     env: BTreeMap<String, String>,
     images: BTreeMap<String, PathBuf>,
+    /// The names of the driver.
     services: Vec<String>,
+    supporting: Vec<Supporting>,
     speed: Option<NonZeroU64>,
     output: Option<String>,
+}
+
+/// The program behind a supporting service.
+#[derive(Clone)]
+struct Supporting {
+    name: String,
+    address: Ipv4Addr,
+    program: PathBuf,
+    args: Vec<String>,
+}
+
+/// The address of the first supporting service, outside the range of the fake cluster's pods.
+const FIRST_SERVICE: Ipv4Addr = Ipv4Addr::new(172, 16, 1, 1);
+
+impl Programs {
+    pub fn supporting_services(&self) -> Vec<Service> {
+        Vec::from_iter(self.supporting.iter().map(|it| Service {
+            name: it.name.clone(),
+            host: it.address.to_string(),
+            is_running: false,
+        }))
+    }
 }
 
 /// # Run unmodified programs
@@ -37,7 +65,7 @@ impl Simulation {
     /// Sets an executable as the driver, instead of a [function](Self::driver). It calls
     /// `KubeCluster::connect` as in production, does its work, and must exit with code 0.
     ///
-    /// Its address is in the variable `POD_IP`. As in a manifest, `$(NAME)` in an argument stands for a
+    /// Its working directory survives its crashes. Its address is in the variable `POD_IP`. As in a manifest, `$(NAME)` in an argument stands for a
     /// variable. Cargo names a package's executables to its tests in `env!("CARGO_BIN_EXE_<name>")`.
     pub fn driver_program(
         mut self,
@@ -65,6 +93,28 @@ impl Simulation {
     /// Adds a Service in the namespace `default`, whose DNS names resolve to the driver's address.
     pub fn service(mut self, name: &str) -> Self {
         self.programs().services.push(name.to_owned());
+        self
+    }
+
+    /// Adds a supporting service, such as a database: an executable behind a Service with this name in
+    /// the namespace `default`.
+    ///
+    /// It starts with the run, and again after each [outage](crate::Fault::ServiceOutage), always with the
+    /// same address and working directory. `$(POD_IP)` in an argument stands for that address. The run
+    /// fails if it exits before any fault.
+    pub fn service_program(
+        mut self,
+        name: &str,
+        program: impl AsRef<Path>,
+        args: impl IntoIterator<Item: Into<String>>,
+    ) -> Self {
+        let supporting = &mut self.programs().supporting;
+        supporting.push(Supporting {
+            name: name.to_owned(),
+            address: (FIRST_SERVICE.to_bits() + supporting.len() as u32).into(),
+            program: absolute(program.as_ref()),
+            args: args.into_iter().map(Into::into).collect(),
+        });
         self
     }
 

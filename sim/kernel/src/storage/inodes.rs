@@ -1,11 +1,14 @@
 //! The numbers and times of the files that the processes see, because the real ones differ between runs.
 
+use super::VolumeId;
 use std::{collections::BTreeMap, fs::Metadata, os::unix::fs::MetadataExt as _, time::Duration};
 
 /// The virtual part of a file's metadata. Its times count from the Unix epoch.
 #[derive(Clone, Copy)]
 pub struct Inode {
     pub number: u64,
+    /// A file of the test's machine has no volume.
+    pub volume: Option<VolumeId>,
     pub created: Duration,
     pub modified: Duration,
 }
@@ -27,22 +30,32 @@ impl Inodes {
         }
     }
 
+    /// Returns an inode that no real file has.
+    pub fn allocate(&mut self) -> Inode {
+        self.count += 1;
+        Inode {
+            number: self.count,
+            volume: None,
+            created: self.start,
+            modified: self.start,
+        }
+    }
+
     pub fn get(&mut self, real: &Metadata) -> &mut Inode {
-        let entry = self.known.entry((real.dev(), real.ino()));
-        entry.or_insert_with(|| {
-            self.count += 1;
-            Inode {
-                number: self.count,
-                created: self.start,
-                modified: self.start,
-            }
-        })
+        let key = (real.dev(), real.ino());
+        let known = self.known.get(&key).copied();
+        let inode = known.unwrap_or_else(|| self.allocate());
+        self.known.entry(key).or_insert(inode)
     }
 
     /// Records a new file, which may have the real number of a deleted one.
-    pub fn create(&mut self, real: &Metadata, now: Duration) {
-        self.known.remove(&(real.dev(), real.ino()));
-        let inode = self.get(real);
-        (inode.created, inode.modified) = (now, now);
+    pub fn create(&mut self, real: &Metadata, volume: VolumeId, now: Duration) {
+        let mut inode = self.allocate();
+        (inode.volume, inode.created, inode.modified) = (Some(volume), now, now);
+        self.insert(real, inode);
+    }
+
+    pub fn insert(&mut self, real: &Metadata, inode: Inode) {
+        self.known.insert((real.dev(), real.ino()), inode);
     }
 }
