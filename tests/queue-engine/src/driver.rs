@@ -15,17 +15,20 @@ use tokio::{
     net::{TcpListener, TcpStream},
     sync::mpsc,
     task::JoinSet,
-    time::timeout,
+    time::{Instant, sleep_until, timeout},
 };
 
-const TASKS: u64 = 15;
+const TASKS: u64 = 9;
+/// The tasks start in stages, between which the workers are idle.
+const STAGE_TASKS: usize = 3;
+const STAGE_PAUSE: Duration = Duration::from_secs(4);
 const TASK_TIMEOUT: Duration = Duration::from_secs(10);
 
 type Worker = BufReader<TcpStream>;
 
 pub async fn run(worker_command: Vec<String>) -> Result {
     let mut queue = Queue::default();
-    let waiting = queue.open(1..=TASKS).await;
+    let open = queue.open(1..=TASKS).await;
     let (finished, mut outcomes) = mpsc::unbounded_channel();
     let save = async {
         while let Some((task, value)) = outcomes.recv().await {
@@ -34,14 +37,14 @@ pub async fn run(worker_command: Vec<String>) -> Result {
         }
         results::summary()
     };
-    let ((), summary) = tokio::try_join!(schedule(worker_command, waiting, finished), save)?;
+    let ((), summary) = tokio::try_join!(schedule(worker_command, open, finished), save)?;
     println!("{summary}");
     Ok(())
 }
 
 async fn schedule(
     worker_command: Vec<String>,
-    mut waiting: Vec<u64>,
+    mut later: Vec<u64>,
     finished: mpsc::UnboundedSender<(u64, u64)>,
 ) -> Result {
     let listener = TcpListener::bind((Ipv6Addr::UNSPECIFIED, PORT)).await?;
@@ -55,7 +58,8 @@ async fn schedule(
         .start(Arc::new(cluster))?;
     let mut pool = Pool::new(fleet.handle.clone());
     let (mut greetings, mut running) = (JoinSet::new(), JoinSet::new());
-    while !waiting.is_empty() || !running.is_empty() {
+    let (mut waiting, mut next_stage) = (Vec::new(), Instant::now());
+    while !later.is_empty() || !waiting.is_empty() || !running.is_empty() {
         tokio::select! {
             biased;
             event = fleet.events.recv() => pool.on_event(&event.ok_or("the fleet has ended")?)?,
@@ -68,6 +72,7 @@ async fn schedule(
             Some(attempt) = running.join_next() => match attempt? {
                 (id, task, Ok(Ok((worker, value)))) => {
                     finished.send((task, value))?;
+                    next_stage = Instant::now() + STAGE_PAUSE;
                     pool.release(id, Some(worker))?;
                 }
                 (id, task, _) => {
@@ -76,6 +81,9 @@ async fn schedule(
                     pool.release(id, None)?;
                 }
             },
+            () = sleep_until(next_stage), if waiting.is_empty() && running.is_empty() => {
+                waiting = later.split_off(later.len().saturating_sub(STAGE_TASKS));
+            }
         }
         while let Some(&task) = waiting.last()
             && let Some((id, worker)) = pool.take()?

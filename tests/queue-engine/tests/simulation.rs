@@ -74,7 +74,7 @@ fn simulation(worker: &Path, args: &[&str]) -> Option<Simulation> {
         .service_program("redis", find("redis-server")?, REDIS)
         .image("worker:1", worker)
         .fault_period(FAULT_PERIOD)
-        .expect_output("15 tasks sum to 720.0\n");
+        .expect_output("9 tasks sum to 270.0\n");
     Some(simulation)
 }
 

@@ -1,6 +1,7 @@
 //! Copies bytes from a real file to another descriptor.
 
 use super::{Context, Result};
+use crate::sys::status_flags;
 use std::{
     io::{Seek as _, SeekFrom},
     os::unix::fs::FileExt as _,
@@ -23,7 +24,7 @@ impl Context<'_> {
             Err(Errno::EISDIR.into())
         } else if files.iter().any(|it| !it.is_file()) {
             Err(Errno::EINVAL.into())
-        } else if self.appends(to.0)? {
+        } else if self.appends(from.0, to.0)? {
             Err(Errno::EBADF.into())
         } else if source != target {
             Err(Errno::EXDEV.into())
@@ -33,14 +34,25 @@ impl Context<'_> {
     }
 
     pub(super) fn sendfile(&mut self, from: Side, to: i32, length: u64) -> Result {
-        match self.metadata_of(from.0)?.is_file() && !self.appends(to)? {
+        match !self.appends(from.0, to)? && self.metadata_of(from.0)?.is_file() {
             true => self.copy(from, (to, 0), length),
             false => Err(Errno::EINVAL.into()),
         }
     }
 
-    fn appends(&self, descriptor: i32) -> Result<bool> {
-        Ok(crate::sys::status_flags(&self.real_file(descriptor)?)? & libc::O_APPEND != 0)
+    /// Checks that the descriptors are open for a copy, and returns whether the target appends.
+    fn appends(&self, from: i32, to: i32) -> Result<bool> {
+        let flags = |descriptor| -> Result<i32> {
+            match self.simulated(descriptor) {
+                Some(file) => Ok(file.borrow().object.access()),
+                None => Ok(status_flags(&self.real_file(descriptor)?)?),
+            }
+        };
+        let (source, target) = (flags(from)?, flags(to)?);
+        match (source & libc::O_ACCMODE, target & libc::O_ACCMODE) {
+            (libc::O_WRONLY, _) | (_, libc::O_RDONLY) => Err(Errno::EBADF.into()),
+            _ => Ok(target & libc::O_APPEND != 0),
+        }
     }
 
     fn offset(&self, (_, address): Side) -> Result<Option<u64>> {

@@ -126,12 +126,19 @@ impl Context<'_> {
             libc::AT_REMOVEDIR => fs::remove_dir(&location.real)?,
             _ => return Err(Errno::EINVAL.into()),
         }
+        // A new directory with this path is not the working directory.
+        if self.process.working_directory == location.path {
+            self.process
+                .working_directory
+                .as_mut_os_string()
+                .push(" (deleted)");
+        }
         self.touch_parent(&location.real);
         Ok(0)
     }
 
     pub(super) fn rename(&mut self, from: PathAt, to: PathAt, flags: u32) -> Result {
-        let (from, to) = (self.resolve(from)?, self.resolve(to)?);
+        let (from, to) = (self.resolve(from)?.require_parent()?, self.resolve(to)?);
         if from.is_mount_point || to.is_mount_point {
             return Err(Errno::EBUSY.into());
         } else if from.writable()? != to.writable()? {
@@ -146,11 +153,12 @@ impl Context<'_> {
     }
 
     pub(super) fn link(&mut self, from: PathAt, to: PathAt) -> Result {
-        let (from, to) = (self.resolve(from)?, self.resolve(to)?);
+        let from = self.resolve(from)?;
+        from.real.symlink_metadata()?;
+        let to = self.resolve(to)?;
         if from.volume.is_none() && from.path.starts_with("/proc/self/fd") {
             return Err(unsimulated("`linkat` for an open file"));
         } else if from.volume != Some(to.writable()?) {
-            from.real.metadata()?;
             return Err(Errno::EXDEV.into());
         }
         fs::hard_link(&from.real, &to.real)?;

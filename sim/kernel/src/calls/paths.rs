@@ -25,6 +25,17 @@ fn is_hidden(path: &Path) -> bool {
 }
 
 impl Location {
+    /// Fails as Linux does if the directory that holds the last component is missing.
+    pub(super) fn require_parent(self) -> Result<Self> {
+        match self.real.parent() {
+            Some(parent) if !self.real.as_os_str().as_bytes().ends_with(b"/.") => {
+                parent.join(".").metadata()
+            }
+            _ => self.real.metadata(),
+        }?;
+        Ok(self)
+    }
+
     /// Returns the volume of a path that the process wants to change.
     pub(super) fn writable(&self) -> Result<VolumeId> {
         match self.volume {
@@ -73,6 +84,9 @@ impl Context<'_> {
         let mut path = match text {
             [] => return Err(Errno::ENOENT.into()),
             [b'/', ..] => PathBuf::new(),
+            _ if directory != libc::AT_FDCWD && !self.metadata_of(directory)?.is_dir() => {
+                return Err(Errno::ENOTDIR.into());
+            }
             _ => self.path_of(directory)?,
         };
         for component in given.components() {

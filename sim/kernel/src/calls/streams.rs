@@ -53,12 +53,11 @@ impl Context<'_> {
     ) -> Result {
         loop {
             let done = self.thread().progress;
-            // The error remains for the next call.
-            let has_error = || {
-                file.borrow().object.readiness(&self.machine.network).events & libc::EPOLLERR as u32
-                    != 0
-            };
-            if done > 0 && has_error() {
+            // TCP keeps an error for the next call.
+            if done > 0
+                && let Object::Tcp(id) = file.borrow().object
+                && self.machine.network.get(id).error.is_some()
+            {
                 return Ok(done as u64);
             }
             match step(self, &skip(buffers, done)) {

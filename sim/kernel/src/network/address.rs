@@ -41,6 +41,8 @@ impl Binding {
     }
 
     pub fn overlaps(self, other: Self) -> bool {
-        self.covers(other.ip) || other.covers(self.ip)
+        // For Linux, a socket that may use IPv4 has an address there, even if its connection uses IPv6.
+        let is_any_v4 = self.ip == Ipv4Addr::UNSPECIFIED;
+        self.covers(other.ip) || other.covers(self.ip) || is_any_v4 && !other.is_v6_only
     }
 }

@@ -132,6 +132,7 @@ impl Network {
         match (socket.progress, &socket.state) {
             (Progress::Unconnected, State::Closed) => self.open_connection(id, to),
             (Progress::Unconnected | Progress::Reported, _) => Err(Errno::EISCONN),
+            (Progress::Abandoned, _) => Err(Errno::EINVAL),
             (Progress::Pending, State::Connecting) => Err(Errno::EALREADY),
             (Progress::Pending, State::Connected) => {
                 socket.progress = Progress::Reported;
@@ -140,6 +141,7 @@ impl Network {
             (Progress::Pending, _) => {
                 let error = socket.error.take().unwrap_or(Errno::ECONNABORTED);
                 self.disconnect(id);
+                self.notify(id, Edges::ALL);
                 Err(error)
             }
         }
@@ -278,8 +280,12 @@ impl Network {
     pub(crate) fn shut_down(&mut self, id: SocketId, read: bool, write: bool) -> Result<(), Errno> {
         let socket = self.get(id);
         let is_closed = socket.is_closed();
-        if socket.progress == Progress::Pending && socket.is_connected() {
-            socket.progress = Progress::Reported;
+        if socket.progress == Progress::Pending {
+            socket.progress = if is_closed {
+                Progress::Abandoned
+            } else {
+                Progress::Reported
+            };
         }
         match socket.state {
             State::Listening { .. } if !read => return Ok(()),

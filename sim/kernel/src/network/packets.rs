@@ -210,6 +210,7 @@ impl Network {
             state: State::Listening { queue, backlog },
             options,
             is_v6,
+            connection: inherited,
             ..
         } = &self.sockets[&listener]
         else {
@@ -225,6 +226,8 @@ impl Network {
         (connection.peer, connection.peer_host) = (Some(client), Some(client_host));
         (connection.remote, connection.latency) = (Some(from), packet.latency);
         (connection.delivered, connection.probes) = (1, Probes::new(self.now));
+        connection.is_read_closed = inherited.is_read_closed;
+        let is_write_closed = inherited.is_write_closed;
         let id = self.insert(socket);
         self.assign(id, to);
         if let State::Listening { queue, .. } = &mut self.get(listener).state {
@@ -235,6 +238,9 @@ impl Network {
         self.lose(packet);
         self.get(client).connection.peer = Some(id);
         self.send(id, Payload::Accept);
+        if is_write_closed {
+            self.end_stream(id);
+        }
     }
 
     /// Answers a packet for which there is no socket.

@@ -60,6 +60,8 @@ pub(super) enum Progress {
     Unconnected,
     Pending,
     Reported,
+    /// The process has shut down a connection that failed before `connect` could report that.
+    Abandoned,
 }
 
 /// The state that a socket forgets when it disconnects.

@@ -42,6 +42,10 @@ pub fn generate(it: &mut Sequence) {
             }
             _ => use_descriptor(it),
         }
+        // In a deleted directory, two errors can apply to one call.
+        if env::current_dir().is_err() {
+            env::set_current_dir(&root).unwrap();
+        }
     }
     env::set_current_dir(&parent).unwrap();
     fs::remove_dir_all(name).unwrap();
@@ -153,6 +157,14 @@ fn use_descriptor(it: &mut Sequence) {
         ),
         _ => {
             let to = it.descriptor();
+            let inode = |fd| {
+                let mut stat: libc::stat = zeroed();
+                call!(fstat(fd, &raw mut stat)).ok().map(|_| stat.st_ino)
+            };
+            // A copy within a file would read what it has just written.
+            if inode(fd).is_some() && inode(fd) == inode(to) {
+                return;
+            }
             it.note(
                 format!("sendfile({to}, {fd})"),
                 call!(sendfile(to, fd, ptr::null_mut(), 50)),

@@ -144,7 +144,7 @@ fn compare(seeds: &Range<u64>, simulated: &str, count: usize) {
                 .replace(|it: char| !it.is_alphabetic(), ""),
         )
     });
-    differences.truncate(10);
+    differences.truncate(5);
     panic!(
         "{} sequences differ:\n\n{}",
         open.len(),

@@ -11,11 +11,11 @@ const V4: [&str; 4] = ["127.0.0.1", "127.0.0.1", "0.0.0.0", "127.0.0.2"];
 const V6: [&str; 4] = ["::", "::", "::1", "::ffff:127.0.0.1"];
 const FIRST_EPHEMERAL: u16 = 32_768;
 const OPTIONS: [(i32, i32); 8] = [
-    (SOL_SOCKET, libc::SO_REUSEADDR),
     (SOL_SOCKET, libc::SO_KEEPALIVE),
     (IPPROTO_TCP, libc::TCP_KEEPCNT),
     (IPPROTO_IPV6, libc::IPV6_V6ONLY),
-    // The others are only read.
+    // The others are only read. Linux may ignore a change of the next one after `bind`.
+    (SOL_SOCKET, libc::SO_REUSEADDR),
     (SOL_SOCKET, libc::SO_ACCEPTCONN),
     (SOL_SOCKET, libc::SO_DOMAIN),
     (SOL_SOCKET, libc::SO_TYPE),
@@ -61,7 +61,7 @@ pub fn generate(it: &mut Sequence) {
             8 => it.note(format!("getsockname({fd})"), name(fd, false)),
             9 => it.note(format!("getpeername({fd})"), name(fd, true)),
             10 => {
-                let (key, value) = (it.pick(&OPTIONS[..4]), it.rng.i32(0..2));
+                let (key, value) = (it.pick(&OPTIONS[..3]), it.rng.i32(0..2));
                 it.note(
                     format!("setsockopt({fd}, {key:?}, {value})"),
                     set_option(fd, key, &[value]),
@@ -114,7 +114,7 @@ fn open(it: &mut Sequence) -> i32 {
         .unwrap();
     // Nagle's algorithm would make the arrival of data depend on a timer.
     set_option(fd, (IPPROTO_TCP, libc::TCP_NODELAY), &[1]).unwrap();
-    set_option(fd, OPTIONS[0], &[reuses]).unwrap();
+    set_option(fd, (SOL_SOCKET, libc::SO_REUSEADDR), &[reuses]).unwrap();
     fd
 }
 
