@@ -29,9 +29,17 @@ async fn worker(pod: Pod) {
         let address = shared::<Address>().0.lock().expect("no panic").clone();
         let greeting = (pod.id(), slot, connection);
         drop(address.map(move |driver| driver.send(greeting)));
-        while let Some((number, reply)) = tasks.recv().await {
-            sleep(Duration::from_secs(2)).await;
-            let _ = reply.send(number * if pod.group() == "square" { number } else { 2 });
+        let group = pod.group();
+        let work = async move {
+            while let Some((number, reply)) = tasks.recv().await {
+                sleep(Duration::from_secs(2)).await;
+                let _ = reply.send(number * if group == "square" { number } else { 2 });
+            }
+        };
+        tokio::select! {
+            biased;
+            () = pod.connection_reset() => {}
+            () = work => {}
         }
         sleep(Duration::from_secs(1)).await;
     };
