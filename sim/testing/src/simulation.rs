@@ -72,7 +72,7 @@ impl fmt::Debug for Simulation {
 
 /// # Describe the engine
 impl Simulation {
-    /// Creates a simulation with all kinds of faults. It needs a [`driver`](Self::driver).
+    /// Creates a simulation with all faults that apply. It needs a [`driver`](Self::driver).
     pub fn new() -> Self {
         Self {
             fleet: "sim".into(),
@@ -157,7 +157,8 @@ impl Simulation {
         self
     }
 
-    /// Runs the driver and the workers as hosts of [turmoil], so that they can use `turmoil::net`.
+    /// Runs the driver and the workers as hosts of [turmoil], so that they can use the sockets of
+    /// [`crate::turmoil::net`].
     /// `configure` may change turmoil's settings, such as its latencies.
     ///
     /// The driver's host name is `driver`, and each worker has its pod's IP address. The seed and the

@@ -133,9 +133,10 @@ fn faults_of_the_driver_and_its_lease_apply() {
         Fault::DriverPause,
         Fault::LeaseLoss,
         Fault::LostResponse,
+        Fault::ApiOutage,
     ];
     let base = simulation(async || run_fleet(IMAGE).await, sigterm);
-    for (kind, at) in kinds.into_iter().zip([20, 20, 20, 0]) {
+    for (kind, at) in kinds.into_iter().zip([20, 20, 20, 0, 20]) {
         let summary = base
             .clone()
             .inject(Duration::from_secs(at), kind)

@@ -33,6 +33,8 @@ impl Context<'_> {
         };
         if let Some(object) = object {
             self.open_object(object, flags)
+        } else if flags & O_CREAT != 0 && is_name_with_slash(&given) {
+            Err(Errno::EISDIR.into())
         } else if flags & (O_ACCMODE | O_CREAT | O_TRUNC) != 0 {
             self.open_for_writing(&location, flags, mode)
         } else if let Some(text) = self.process.files.get(&location.path) {
@@ -171,6 +173,14 @@ impl Context<'_> {
             self.touch(&real);
         }
     }
+}
+
+/// Returns whether a path is one name and a slash, which Linux refuses to create before any lookup.
+fn is_name_with_slash(path: &Path) -> bool {
+    let name = path
+        .file_name()
+        .map(|it| [it.as_encoded_bytes(), b"/"].concat());
+    name.is_some_and(|it| it == path.as_os_str().as_encoded_bytes())
 }
 
 fn open_real(path: &Path, flags: i32) -> Result<File> {

@@ -105,7 +105,7 @@ impl Network {
     }
 
     /// Creates a socket for IPv4, or for both IPv4 and IPv6.
-    pub fn socket(&mut self, host: Ipv4Addr, is_v6: bool) -> SocketId {
+    pub(crate) fn socket(&mut self, host: Ipv4Addr, is_v6: bool) -> SocketId {
         self.insert(Socket::new(host, is_v6))
     }
 

@@ -8,7 +8,7 @@ use super::{
 use libc::{IPPROTO_IPV6, IPV6_V6ONLY, SO_REUSEADDR, SO_REUSEPORT, SOL_SOCKET};
 use std::{
     collections::VecDeque,
-    net::{Ipv4Addr, SocketAddr},
+    net::{Ipv4Addr, SocketAddr, SocketAddrV4},
     ops::RangeInclusive,
 };
 use syscalls::Errno;
@@ -23,7 +23,7 @@ impl Socket {
     }
 
     pub fn is_bound(&self) -> bool {
-        self.has_port
+        self.has_port && (self.requested.port() != 0 || !matches!(self.state, State::TimeWait))
     }
 
     fn binding(&self, address: SocketAddr) -> Binding {
@@ -35,11 +35,21 @@ impl Socket {
 }
 
 impl Network {
-    /// Gives a socket its address. Port 0 stands for any free port.
+    /// Creates a socket that listens with `SO_REUSEADDR`, for a server that the caller runs.
     ///
     /// # Errors
-    /// Fails as `bind(2)` does.
-    pub fn bind(&mut self, id: SocketId, address: SocketAddr) -> Result<(), Errno> {
+    /// Fails if another socket listens at the address.
+    pub fn serve(&mut self, address: SocketAddrV4) -> Result<SocketId, Errno> {
+        let id = self.socket(*address.ip(), false);
+        self.get(id).options.enable(SOL_SOCKET, SO_REUSEADDR);
+        let result = self
+            .bind(id, address.into())
+            .and_then(|()| self.listen(id, MAX_BACKLOG));
+        result.inspect_err(|_| self.close(id)).map(|()| id)
+    }
+
+    /// Gives a socket its address. Port 0 stands for any free port.
+    pub(crate) fn bind(&mut self, id: SocketId, address: SocketAddr) -> Result<(), Errno> {
         self.leave_time_wait(id);
         let (socket, ip) = (self.get(id), address.ip());
         let is_local = ip.is_unspecified() || ip.is_loopback() || ip == socket.host;
@@ -81,10 +91,7 @@ impl Network {
     }
 
     /// Lets a socket accept connections, of which one more than `backlog` can wait.
-    ///
-    /// # Errors
-    /// Fails as `listen(2)` does.
-    pub fn listen(&mut self, id: SocketId, backlog: usize) -> Result<(), Errno> {
+    pub(crate) fn listen(&mut self, id: SocketId, backlog: usize) -> Result<(), Errno> {
         let (socket, backlog) = (self.get(id), backlog.min(MAX_BACKLOG));
         match &mut socket.state {
             State::Listening { backlog: old, .. } => *old = backlog,

@@ -47,10 +47,7 @@ impl Sockets {
         match self.listener.take() {
             Some(listener) if !is_listening => network.close(listener),
             None if is_listening => {
-                let listener = network.socket(*self.address.ip(), false);
-                let bound = network.bind(listener, self.address.into());
-                (bound.and_then(|()| network.listen(listener, usize::MAX)))
-                    .expect("the port is free");
+                let listener = network.serve(self.address).expect("the port is free");
                 self.listener.set(Some(listener));
             }
             unchanged => self.listener.set(unchanged),
