@@ -32,7 +32,7 @@ async def main():
     while True:
         try:
             await serve()
-        except (OSError, asyncio.TimeoutError) as error:
+        except (OSError, TimeoutError) as error:
             print(f"connecting again: {error!r}", file=sys.stderr)
         await asyncio.sleep(1)
 
