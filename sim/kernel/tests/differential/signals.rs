@@ -79,7 +79,8 @@ pub fn generate(it: &mut Sequence) {
             ),
             4..7 => {
                 let how = it.pick(&[libc::SIG_BLOCK, libc::SIG_BLOCK, libc::SIG_UNBLOCK]);
-                it.note(format!("sigmask({how}, {signal})"), mask(how, &[signal]));
+                mask(how, &[signal]);
+                it.note("sigmask", (how, signal));
             }
             7 | 8 => {
                 let result = call!(sigtimedwait(&set_of(&[signal]), ptr::null_mut(), &zeroed()));
