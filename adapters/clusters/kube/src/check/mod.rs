@@ -179,7 +179,7 @@ fn is_about_namespace(obstacle: &Obstacle) -> bool {
 /// Joins equal objections, and names their groups. A fallback does not repeat the objections to its
 /// group's main template.
 fn merge<'a>(objections: impl Iterator<Item = (&'a Step<'a>, Vec<Obstacle>)>) -> Vec<Obstacle> {
-    let mut merged: BTreeMap<(String, Option<usize>), (bool, BTreeSet<&Group>)> = BTreeMap::new();
+    let mut merged: BTreeMap<_, (bool, BTreeSet<&Group>)> = BTreeMap::new();
     for (step, obstacles) in objections {
         let planned = step
             .planned
