@@ -74,7 +74,7 @@ pub fn complete(metadata: &mut Value, labels: &BTreeMap<String, String>, pods: &
     }
 }
 
-/// Returns a Job's template that policies cannot tell from `pod`. If someone raises the Job's
+/// Returns a Job's template that meets the same policies as `pod`. If someone raises the Job's
 /// parallelism, a scheduling gate keeps its pods from running.
 #[must_use]
 pub fn job_template(pod: &Value) -> Value {

@@ -19,7 +19,7 @@ pub trait Admission: Send + Sync {
     async fn check(&self, plan: &Plan, timeout: Duration) -> Report;
 }
 
-/// What a fleet is going to ask of its cluster.
+/// The requests that a fleet is going to make.
 #[derive(Clone)]
 pub struct Plan {
     /// One request of each kind, and a create for each distinct pod and claim.

@@ -43,7 +43,7 @@ impl Client {
     }
 }
 
-/// What an executor does when it has started.
+/// An executor's behavior after its start.
 #[derive(Clone, Copy)]
 enum Program {
     /// Opens this many connections, and replaces each one that closes.

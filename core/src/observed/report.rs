@@ -15,7 +15,7 @@ pub enum Report {
     Work(WorkReport),
     /// A value that was observed in the cluster for this executor.
     Cluster(ExecutorId, ClusterMetric),
-    /// What `Workers` knows about this executor's tasks.
+    /// A report from `Workers` about this executor's tasks.
     Task(ExecutorId, TaskReport),
 }
 

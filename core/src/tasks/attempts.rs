@@ -19,7 +19,7 @@ const REQUEST_BACKOFF: Span = Span::seconds(1);
 /// lost node, which would excuse the attempt.
 const FINAL_CAUSE_TIMEOUT: Span = Span::seconds(120);
 
-/// What a task's future does next.
+/// The next step of a task's future.
 #[derive(Debug, PartialEq)]
 pub enum Progress {
     /// Wait for [`Command::Wake`].
@@ -30,7 +30,7 @@ pub enum Progress {
     Failed(Failure, Vec<(ExecutorId, Option<Cause>)>),
 }
 
-/// What has failed in an attempt.
+/// The part of an attempt that has failed.
 #[derive(Clone, Debug)]
 pub enum AttemptError {
     /// The connection, with this message.

@@ -12,7 +12,7 @@ use crate::{
 /// disruption, for example by filling its node's disk.
 const MAX_EXCUSED: usize = 20;
 
-/// What has become of the executor after an attempt had failed.
+/// The executor's state after a failed attempt.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Outcome {
     /// The connection has failed, and nothing else is known yet.

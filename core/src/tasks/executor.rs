@@ -64,11 +64,11 @@ pub(super) struct Health {
 pub(super) struct Indexed {
     pub tier: Option<Tier>,
     pub is_staying: bool,
-    /// Whether it is leaving, but stays for its data, and could run tasks meanwhile.
+    /// Whether it is leaving, but stays for its data, and could still run tasks.
     pub is_lingering: bool,
 }
 
-/// What the fleet knows about an executor.
+/// The reports that the fleet has received about an executor.
 #[derive(Default)]
 pub(super) struct Reported {
     /// `None` before the first report.

@@ -42,7 +42,7 @@ pub struct Slot {
     pub number: u16,
 }
 
-/// What the runtime must do after an input.
+/// A command that the runtime executes after an input.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Command {
     /// Wake the task, because it can start, is interrupted or has failed.

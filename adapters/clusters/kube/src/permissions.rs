@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 const REVIEWS: &str = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
 
-/// What RBAC sees of a request in the fleet's namespace.
+/// The RBAC attributes of a request in the fleet's namespace.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Permission {
     pub verb: &'static str,

@@ -119,7 +119,7 @@ impl PlanSource {
 struct Planner<'a> {
     source: &'a PlanSource,
     controller: Controller,
-    /// The requests by kind, and by whatever else a cluster can tell them apart.
+    /// The requests by kind and by content.
     planned: BTreeMap<(&'static str, String), Planned>,
 }
 

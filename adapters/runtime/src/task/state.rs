@@ -80,7 +80,7 @@ pub(crate) struct Task {
     pub verdicts: VerdictState,
     pub meter: Meter,
     pub pending_reasons: PendingReasons,
-    /// Whether `lease` is on, which it cannot tell while an operation is in flight.
+    /// Whether the fleet uses a Lease. `lease` is `None` during an operation.
     pub has_lease: bool,
     /// Why the cluster allows no owner, once that has ended the fleet.
     pub owner_error: Option<LifetimeError>,

@@ -32,7 +32,7 @@ use tokio::sync::Notify;
 /// A map with a fixed hasher, so that a simulated run drops its connections in the same order.
 type Map<K, V> = HashMap<K, V, BuildHasherDefault<DefaultHasher>>;
 
-/// What the monitor shares with every clone of [`Workers`](super::Workers).
+/// The state that the monitor shares with every clone of [`Workers`](super::Workers).
 pub(super) struct Shared<C> {
     state: Mutex<State<C>>,
     pub handle: Handle,

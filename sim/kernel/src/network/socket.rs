@@ -54,7 +54,7 @@ pub(super) enum State {
     TimeWait,
 }
 
-/// What the process has learned from `connect`, which may lag behind the [`State`].
+/// The result of `connect` that the process has seen, which may lag behind the [`State`].
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Progress {
     Unconnected,

@@ -39,22 +39,22 @@ impl Retry {
 /// The probes that the peer has not answered.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Probes {
-    /// When the peer was last heard.
-    heard_at: Millis,
+    /// When the peer's last packet arrived.
+    received_at: Millis,
     sent_at: Millis,
     count: u64,
 }
 
 impl Probes {
-    pub fn new(heard_at: Millis) -> Self {
+    pub fn new(received_at: Millis) -> Self {
         Self {
-            heard_at,
+            received_at,
             ..Self::default()
         }
     }
 }
 
-/// What a socket does when its timer fires.
+/// The action of a socket whose timer fires.
 enum Timeout {
     Retransmit,
     Probe,
@@ -69,7 +69,7 @@ impl Socket {
     fn timeout(&self) -> Option<(Millis, Timeout)> {
         let connection = &self.connection;
         let is_acknowledged = connection.unacknowledged.is_empty();
-        let expiry = (connection.probes.heard_at + LINGER, Timeout::Expire);
+        let expiry = (connection.probes.received_at + LINGER, Timeout::Expire);
         match (&self.state, connection.retry) {
             (State::Closed | State::Listening { .. }, _) => None,
             (State::TimeWait, _) => Some(expiry),
@@ -112,11 +112,11 @@ impl Socket {
             _ => return None,
         };
         if probes.count == 0 {
-            return Some((probes.heard_at + idle, Timeout::Probe));
+            return Some((probes.received_at + idle, Timeout::Probe));
         }
         let at = probes.sent_at + interval;
         let is_over = match self.user_timeout() {
-            Some(limit) => at >= probes.heard_at + limit,
+            Some(limit) => at >= probes.received_at + limit,
             None => probes.count >= max_count,
         };
         match is_over {

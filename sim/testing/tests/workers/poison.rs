@@ -28,7 +28,7 @@ type Connection = mpsc::UnboundedSender<Request>;
 #[derive(Default)]
 struct Address(Mutex<Option<mpsc::UnboundedSender<(ExecutorId, Connection)>>>);
 
-/// What a task does to its whole executor.
+/// The effect of a task on its whole executor.
 #[derive(Clone, Copy, Debug)]
 enum Poison {
     Exit(u8),

@@ -17,7 +17,7 @@ use std::{collections::BTreeMap, num::NonZeroU64, sync::Arc, time::Duration};
 
 const REVISION: Revision = Revision(NonZeroU64::MIN);
 
-/// What the fleet already has in the cluster. What cannot be read counts as absent.
+/// The fleet's existing objects. Those that cannot be read count as absent.
 #[derive(Default)]
 pub(super) struct Existing {
     pods: BTreeMap<Group, u64>,
