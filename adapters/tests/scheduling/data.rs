@@ -185,3 +185,29 @@ async fn data_of_another_fleet_is_rejected() {
     let other = Engine::ready(1, Program::Slots(1)).await;
     let _ = other.workers.on(&hold(&one.workers).await);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_preference_does_not_override_a_requirement() {
+    let engine = Engine::ready(2, Program::Slots(1)).await;
+    let task = || (engine.workers).run_and_hold(async |client| client.call(Job::Work(1)).await);
+    let (first, second) = tokio::try_join!(task(), task()).expect("both succeed");
+    assert_ne!(first.executor(), second.executor());
+    let on_first = engine.workers.on(&first).near(&second);
+    assert_eq!(run(&on_first).await, first.executor());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_rollout_reaches_data_in_an_idle_autoscaled_group() {
+    let engine = Engine::ready(1, Program::Slots(1)).await;
+    let held = hold(&engine.workers).await;
+    engine.workers.autoscale("a", Autoscaler::new(1));
+    wait(400).await;
+    let spec = GroupSpec::new(image("worker:2"));
+    engine.fleet.handle.set_group("a", spec).expect("changed");
+    wait(60).await;
+    assert!(held.is_leaving() && !held.is_lost());
+    assert_ne!(run(&engine.workers).await, *held);
+    drop(held);
+    wait(400).await;
+    assert_eq!(engine.pods(), 0);
+}

@@ -178,6 +178,7 @@ impl Scheduler {
         let new = Indexed {
             tier: executor.tier().filter(|_| self.serves_group(executor)),
             is_staying: executor.is_staying(),
+            is_holder: executor.is_staying() && executor.holds_data,
             is_lingering: executor.is_lingering(),
         };
         let (now, old) = (self.now, executor.indexed);

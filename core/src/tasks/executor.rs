@@ -64,6 +64,8 @@ pub(super) struct Health {
 pub(super) struct Indexed {
     pub tier: Option<Tier>,
     pub is_staying: bool,
+    /// Whether it is not leaving, and holds data.
+    pub is_holder: bool,
     /// Whether it is leaving, but stays for its data, and could still run tasks.
     pub is_lingering: bool,
 }

@@ -43,6 +43,8 @@ pub struct Demand {
     pub took: Span,
     /// The number of connected executors that are not leaving.
     pub executors: u64,
+    /// The number of those `executors` that hold data.
+    pub holders: u64,
 }
 
 #[derive(Default)]
@@ -52,6 +54,8 @@ pub(super) struct Queue {
     /// The number of executors that are not leaving, and when the last one left.
     pub staying: u64,
     pub empty_since: Time,
+    /// The number of those executors that hold data.
+    holders: u64,
     /// The executors that stay only for their data, and whether they get any task.
     pub lingering: BTreeSet<ExecutorId>,
     pub uses_lingering: bool,
@@ -110,6 +114,7 @@ impl Queue {
             (true, false) => _ = self.lingering.remove(&id),
             _ => {}
         }
+        self.holders = self.holders + u64::from(new.is_holder) - u64::from(old.is_holder);
         match (old.is_staying, new.is_staying) {
             (false, true) => self.staying += 1,
             (true, false) => (self.staying, self.empty_since) = (self.staying - 1, now),
@@ -184,6 +189,7 @@ impl Scheduler {
             done: queue.done,
             took: queue.took,
             executors: queue.staying,
+            holders: queue.holders,
         }
     }
 

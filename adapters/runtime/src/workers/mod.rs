@@ -153,7 +153,8 @@ impl<C> Workers<C> {
     }
 
     /// Returns a clone whose tasks [need](Self::needing) this data, and run only on its executor,
-    /// even while that is leaving.
+    /// even while that is leaving. This overrides the [group](Self::group), and the executor of an
+    /// earlier call.
     ///
     /// # Panics
     /// Panics if the data comes from the `Workers` of another fleet.
@@ -166,14 +167,17 @@ impl<C> Workers<C> {
 
     /// Returns a clone whose tasks prefer the executor of this data, unless that is leaving. Another
     /// executor takes such a task if it has a free slot, and no task prefers it. This neither keeps
-    /// nor [needs](Self::needing) the data.
+    /// nor [needs](Self::needing) the data, and has no effect together with [`on`](Self::on).
     ///
     /// # Panics
     /// Panics if the data comes from the `Workers` of another fleet.
     #[must_use]
     pub fn near<T>(&self, data: &Held<T>) -> Self {
         let mut workers = self.clone();
-        workers.spec.placement = Placement::Prefer(self.own(data).holder.executor);
+        let executor = self.own(data).holder.executor;
+        if !matches!(workers.spec.placement, Placement::Require(_)) {
+            workers.spec.placement = Placement::Prefer(executor);
+        }
         workers
     }
 

@@ -125,7 +125,9 @@ impl Scaled {
     }
 
     fn target(&mut self, now: Time, load: Load, demand: Demand) -> u64 {
-        let target = self.autoscaler.target_at_age(now, load, demand.age);
+        // Executors with data stay anyway, and a rollout replaces only those within the target.
+        let holders = demand.holders.min(*self.autoscaler.bounds().end());
+        let target = (self.autoscaler.target_at_age(now, load, demand.age)).max(holders);
         if demand.executors > std::mem::replace(&mut self.executors, demand.executors) {
             (self.short_since, self.is_stalled) = (None, false);
         }
