@@ -168,5 +168,6 @@ fn help_lists_exactly_the_statuses_that_each_command_returns() {
     for status in resource::statuses_of_waits() {
         observe("wait", status);
     }
+    observe("validate", crate::validate::status_of_rejected_fleet());
     assert_eq!(observed, documented(&machine));
 }

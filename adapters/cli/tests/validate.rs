@@ -95,6 +95,17 @@ fn validate(dir: &TempDir, args: &[&str]) -> String {
 
 const KUBECONFIG: &[&str] = &["--kubeconfig", "kubeconfig"];
 
+/// Returns the exit status for a fleet that wants a pod, which the cluster rejects.
+pub fn status_of_rejected_fleet() -> i32 {
+    let server = Server::start(|_| (403, "no".to_owned(), ""));
+    let dir = fleet_dir("a: {image: i, target: 1}", &server);
+    let mut command = Command::new(env!("CARGO_BIN_EXE_evenkeel"));
+    let command = command.args(["validate", "fleet.yaml"]).args(KUBECONFIG);
+    let output = command.current_dir(dir.path()).output();
+    let status = output.expect("the process runs").status;
+    status.code().expect("an exit status")
+}
+
 fn runs_as_non_root(pod: &Value) -> bool {
     let spec = &pod["spec"];
     let contexts =

@@ -37,13 +37,7 @@ pub fn validate(args: &ValidateArgs) -> Result<Exit, CliError> {
     let settings = has_cluster.then(|| Settings::new(file, keys, |_| true));
     let report = settings.and_then(|settings| cluster_check::check(args, settings));
     let report = report.unwrap_or_default();
-    for obstacle in &report.obstacles {
-        match obstacle.is_blocking {
-            true => print::error(&obstacle.message),
-            false => print::warning(&obstacle.message),
-        }
-    }
-    if !report.is_blocked() {
+    if !report.is_blocked {
         return Ok(print::text(&format!("{summary}\n{}", report.role)));
     }
     print::info(&format!("{name}: the fleet cannot start on this cluster"));
