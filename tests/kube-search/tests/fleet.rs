@@ -220,7 +220,11 @@ async fn no_pod_is_created_while_its_secret_is_refused() {
     server.set_admission(Subject::Secrets, Some(Admission::Quota(0)));
     let _fleet = server.start(Fleet::builder("demo").executor_secret(Some("key".to_owned())));
     sleep(Duration::from_secs(600)).await;
-    assert_eq!(server.creates(Kind::Pods), [""; 0]);
+    let is_pod_create = |it: &ApiRequest| it.target() == Some((Kind::Pods, Verb::Create));
+    let mut requests = server.requests.lock().unwrap().clone();
+    requests.retain(|it| is_pod_create(it) && !it.is_dry_run());
+    assert!(requests.is_empty(), "{requests:?}");
+    assert_eq!(server.pods().len(), 0);
     assert!(server.creates(Kind::Secrets).len() < 20);
 
     server.set_admission(Subject::Secrets, None);

@@ -14,6 +14,7 @@
 //! | Jobs | get, create, patch, delete |
 //! | Events | list, create, patch |
 //! | Secrets | create |
+//! | quotas | list, which is always empty: a quota shows only in the creates that it refuses |
 //! | others | the version, access reviews, and the discovery of Leases and of Karpenter, which is absent |
 //!
 //! Any other request, including one for another namespace, fails with 501 and a message that names
@@ -110,7 +111,7 @@ impl ApiRequest {
             Kind::Leases => leases::handle,
             Kind::Jobs | Kind::Secrets | Kind::Events => objects::handle,
         };
-        if self.parameter("dryRun").is_none() {
+        if !self.is_dry_run() {
             return handler(api, self, kind, verb);
         }
         let mut copy = api.world.clone();
@@ -142,6 +143,10 @@ impl ApiRequest {
                 let leases = json!({"name": "leases", "kind": "Lease", "namespaced": true});
                 let list =
                     json!({"apiVersion": "v1", "kind": "APIResourceList", "resources": [leases]});
+                Ok(Reply::Object(list))
+            }
+            Route::Quotas => {
+                let list = json!({"apiVersion": "v1", "kind": "ResourceQuotaList", "items": []});
                 Ok(Reply::Object(list))
             }
             Route::Karpenter => Err(refusal::refused(404, "", "404 page not found\n".to_owned())),

@@ -66,6 +66,7 @@ pub(super) enum Route {
     AccessReview,
     LeaseDiscovery,
     Karpenter,
+    Quotas,
     Unsupported,
 }
 
@@ -135,6 +136,9 @@ impl ApiRequest {
             ("DELETE", Some(_)) => Verb::Delete,
             _ => return None,
         };
+        if (version, resource, verb) == ("v1", "resourcequotas", Verb::List) {
+            return Some(Route::Quotas);
+        }
         let subresource = segments.next();
         self.is_log = (resource, subresource, verb) == ("pods", Some("log"), Verb::Get);
         let resource = match subresource.filter(|_| !self.is_log) {
@@ -170,6 +174,12 @@ impl ApiRequest {
     #[must_use]
     pub fn body(&self) -> &str {
         &self.body
+    }
+
+    /// Returns whether the request is a dry run, which stores nothing.
+    #[must_use]
+    pub fn is_dry_run(&self) -> bool {
+        self.parameter("dryRun").is_some()
     }
 
     pub(super) fn parameter(&self, name: &str) -> Option<&str> {
