@@ -623,7 +623,8 @@ impl FleetBuilder {
     fn plan_source(&self) -> PlanSource {
         let mut credentials = self.credentials.clone();
         credentials.has_secrets = true;
-        PlanSource::new(&self.desired, credentials, self.lease)
+        let limit = crate::lease::time_limit(&self.desired.requests.config);
+        PlanSource::new(&self.desired, credentials, self.lease.then_some(limit))
     }
 
     /// Returns the hash of each primary and fallback template, with its group.

@@ -54,11 +54,16 @@ pub(crate) struct PlanSource {
     groups: Vec<(Group, u64, u64)>,
     lifetime: Lifetime,
     credentials: Credentials,
-    has_lease: bool,
+    /// The time limit of an operation on the Lease, or `None` if the fleet takes no lease.
+    lease_timeout: Option<Duration>,
 }
 
 impl PlanSource {
-    pub fn new(desired: &DesiredState, credentials: Credentials, has_lease: bool) -> Self {
+    pub fn new(
+        desired: &DesiredState,
+        credentials: Credentials,
+        lease_timeout: Option<Duration>,
+    ) -> Self {
         let groups = desired.groups.iter().map(|(group, it)| {
             let target = it.target.min(it.maximum.unwrap_or(u64::MAX));
             (group.clone(), it.template, target)
@@ -68,7 +73,7 @@ impl PlanSource {
             groups: groups.collect(),
             lifetime: desired.policy().lifetime(),
             credentials,
-            has_lease,
+            lease_timeout,
         }
     }
 
@@ -101,7 +106,7 @@ impl PlanSource {
             requests: planner.planned.into_values().collect(),
             samples: self.samples(),
             request_timeout: Duration::from_millis(config.growing.request_timeout.0),
-            lease_timeout: self.has_lease.then(|| crate::lease::time_limit(config)),
+            lease_timeout: self.lease_timeout,
             expires,
             owner: match self.lifetime {
                 Lifetime::Owner(owner) => Some(Owner::Object {

@@ -13,7 +13,11 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 impl Task {
     fn check(&self) -> impl Future<Output = Report> + use<> {
         let credentials = self.credentials.clone();
-        let source = PlanSource::new(&lock(&self.handle.desired), credentials, self.has_lease);
+        let source = {
+            let desired = lock(&self.handle.desired);
+            let limit = crate::lease::time_limit(&desired.requests.config);
+            PlanSource::new(&desired, credentials, self.has_lease.then_some(limit))
+        };
         let cluster = self.cluster.clone();
         async move {
             match cluster.admission() {
