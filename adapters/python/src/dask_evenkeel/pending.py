@@ -174,7 +174,8 @@ class PendingWorkers(WorkerLifecycle):
             await done
         except WorkerStartTimeoutError as error:
             if hasattr(error, "add_note") and (status := await self._fleet_status()):
-                error.add_note("\n".join([f"The fleet is {self._describe(status['verdict'], status['now'])}", *_obstacles(status)]))
+                verdict = self._describe(status["verdict"], status["now"])
+                error.add_note("\n".join([f"The fleet is {verdict}", *_obstacles(status)]))
             raise
         finally:
             done.cancel()
