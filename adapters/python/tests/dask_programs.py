@@ -168,6 +168,8 @@ def outcome(function: Callable[[Client], Any], client: Client) -> Any:
 
 def main(class_name: str, pool: str = "") -> None:
     dask.config.set({"custom.answer": 42, "distributed.scheduler.allowed-failures": 0})
+    # This long after a restart, `LocalCluster` closes a nanny for good if its worker happens to be restarting again.
+    dask.config.set({"distributed.deploy.lost-worker-timeout": "1h"})
     cluster_class: Any = {"LocalCluster": LocalCluster, "EvenkeelCluster": EvenkeelCluster}[class_name]
     options = {"threads_per_worker": 1, "memory_limit": MEMORY_LIMIT, "dashboard_address": "127.0.0.1:0"}
     with cluster_class(n_workers=WORKERS, **options, **({"pool": Pool(**json.loads(pool))} if pool else {})) as cluster:
