@@ -13,6 +13,9 @@ just --list >/dev/null
 unformatted=$(gofmt -l tests/control-plane tests/node)
 [ -z "$unformatted" ] || { echo "run gofmt on: $unformatted" && exit 1; }
 
+# Only a nightly check builds this example, whose lock file includes our crates' dependencies.
+cargo update --quiet --workspace --locked --manifest-path examples/ballista/Cargo.toml
+
 install_tool cargo-deny cargo-deny=0.19.0
 cargo-deny --locked check licenses sources
 .ci/licences --check
