@@ -1,6 +1,6 @@
 """Locks down every namespace that is created in a test cluster from now on, and serves the webhook until it is killed.
 
-docs/contributing/testing.md describes the profile. The webhook listens at the API server's address, with its certificate.
+README.md describes the profile. The webhook listens at the API server's address, with its certificate.
 """
 
 import argparse
