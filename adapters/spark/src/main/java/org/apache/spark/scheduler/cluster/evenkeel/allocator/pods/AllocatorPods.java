@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkException;
 import org.apache.spark.deploy.k8s.Config;
@@ -47,6 +48,7 @@ public final class AllocatorPods implements ExecutorProvider {
   /** Read once, because {@link PodWatch} overwrites the setting. */
   private final boolean isPollingEnabled;
   private final Map<String, String> credentials;
+  private final AtomicBoolean hasReportedBypass = new AtomicBoolean();
 
   /** {@code credentials} are the environment variables that point Evenkeel to its kubeconfig. */
   public AllocatorPods(SparkConf conf, PodTemplate.Builder templates, Map<String, String> credentials) throws SparkException, IOException {
@@ -305,9 +307,9 @@ public final class AllocatorPods implements ExecutorProvider {
     }
     group.set("template", pod);
     fallback.addTo(group);
-    // As in Spark, the driver's pod is the controller, so that Kueue admits the executors of an admitted driver.
-    if (group.at("/template/metadata/labels").has("kueue.x-k8s.io/queue-name")) {
-      group.withObject("/template/metadata/annotations").put("evenkeel.dev/queued-with-owner", "true");
+    if (KueueLabels.chooseController(group, templates.driverLabels()) && !hasReportedBypass.getAndSet(true)) {
+      LOG.warn("The executors bypass Kueue's quota, because the driver is in their queue {}; give the driver another queue",
+          KueueLabels.queueOf(group));
     }
     ObjectNode claims = template.claims();
     if (claims != null) {

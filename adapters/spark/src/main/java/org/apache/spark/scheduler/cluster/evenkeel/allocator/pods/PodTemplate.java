@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import org.apache.spark.SecurityManager;
 import org.apache.spark.SparkConf;
 import org.apache.spark.SparkException;
@@ -54,6 +55,11 @@ public final class PodTemplate {
       this.steps = steps;
       this.client = client;
       this.driverPod = driverPod;
+    }
+
+    Map<String, String> driverLabels() {
+      Map<String, String> labels = driverPod.isEmpty() ? null : driverPod.get().getMetadata().getLabels();
+      return labels == null ? Map.of() : labels;
     }
 
     /** Throws, naming the responsible setting, if one template cannot describe all pods of the profile. */
