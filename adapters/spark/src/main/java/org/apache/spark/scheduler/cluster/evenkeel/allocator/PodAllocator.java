@@ -184,6 +184,7 @@ public final class PodAllocator {
     Activity activity = new Activity(sc, phases::meanStartupMs, () -> admitted != null && admitted.haveSidecars() ? graceMs : 0);
     sc.addSparkListener(activity);
     summary.add(losses::lines);
+    summary.add(phases::queueLines);
     executors = manager.attach(backend, scheduler, backend::doRemoveExecutor, this::onLoss);
     poller = new BackendPoller(conf, backend, executors, this::onRegistered, manager.timer);
     failureLimit.attach(sc);

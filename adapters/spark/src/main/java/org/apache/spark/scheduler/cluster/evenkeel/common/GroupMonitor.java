@@ -53,7 +53,7 @@ final class GroupMonitor {
                 group.profile.id(), ready, desired);
           }
         }
-        if (!groupStatus.path("unmet").has("quota") && !groupStatus.path("unmet").has("waiting_for_claim")) {
+        if (!isOverQuota(groupStatus)) {
           group.overQuotaSinceMs = null;
         } else if (group.overQuotaSinceMs == null) {
           group.overQuotaSinceMs = Timer.nowMs();
@@ -62,6 +62,10 @@ final class GroupMonitor {
         abortIfPermanent(group, groupStatus.path("blocked"));
       }
     });
+  }
+
+  private static boolean isOverQuota(JsonNode group) {
+    return group.path("unmet").has("quota") || group.path("unmet").has("waiting_for_claim") || group.path("queued").asLong() > 0;
   }
 
   /** Like {@link #poll}, but checks only for groups whose executors cannot start. */

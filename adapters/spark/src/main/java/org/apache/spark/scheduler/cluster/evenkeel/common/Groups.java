@@ -27,8 +27,10 @@ public final class Groups {
     public volatile String failure;
     /** The failure that {@code PoolQueue} has set and will clear, or null. */
     public String poolFailure;
-    /** Since when, on {@link Timer}'s clock, a quota has refused the group's pods, or null. A fixed number of claims acts as a quota. */
+    /** Since when, on {@link Timer}'s clock, a quota has refused the group's pods, or null. A queue or a fixed number of claims acts as a quota. */
     public volatile Long overQuotaSinceMs;
+    /** The number of pods that wait at a scheduling gate. */
+    public volatile int queuedPods;
     final Shortfall shortfall = new Shortfall();
     /** Whether the latest status showed the group as blocked for a reason that waiting cannot resolve. */
     boolean isBlockedPermanently;

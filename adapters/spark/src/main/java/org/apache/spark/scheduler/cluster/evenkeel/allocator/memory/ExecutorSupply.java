@@ -179,6 +179,7 @@ final class ExecutorSupply {
     state.canMoveData = options.migratesAll;
     state.nowMs = view.nowMs;
     state.isOverQuota = current.overQuotaSinceMs != null;
+    state.queuedPods = current.queuedPods;
     observeWork(view, state.executors);
     return state;
   }

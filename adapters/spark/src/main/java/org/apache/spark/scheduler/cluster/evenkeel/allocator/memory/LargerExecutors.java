@@ -15,6 +15,8 @@ final class LargerExecutors {
   private static final int ATTEMPTS_PER_SHORTAGE = 2;
   /** How long tasks wait while a quota refuses every large pod. A replaced executor may need that long to free its share. */
   private static final long QUOTA_WAIT_MS = 120_000;
+  /** How long tasks wait for a queued executor before each small one that gives up its quota. */
+  private static final long QUEUE_WAIT_MS = 30_000;
 
   /** The unfinished tasks of a profile that have run out of memory. */
   static final class Demand {
@@ -44,6 +46,8 @@ final class LargerExecutors {
     boolean canMoveData;
     /** Whether a quota refuses the profile's pods. */
     boolean isOverQuota;
+    /** The number of the profile's pods that wait at a scheduling gate. */
+    int queuedPods;
     long nowMs;
   }
 
@@ -72,6 +76,8 @@ final class LargerExecutors {
   private int surplus;
   /** Since when tasks have waited while a quota has refused every large pod, or null. */
   private Long refusedSinceMs;
+  /** Since when tasks have waited for a queued executor, and no small one has made room, or null. */
+  private Long queuedSinceMs;
 
   LargerExecutors(int maxExecutors) {
     this.maxExecutors = maxExecutors;
@@ -104,6 +110,7 @@ final class LargerExecutors {
       provide(state, decision);
     } else {
       attempts = 0;
+      queuedSinceMs = null;
       removeSurplus(state, decision);
     }
     decision.isHopeless |= isRefusedForLong(state);
@@ -157,12 +164,31 @@ final class LargerExecutors {
     if (isDynamic && surplus > 0 && ready >= wanted) {
       select(state, small, state.executors.size() - maxExecutors, true, decision);
     }
+    makeRoomInQueue(state, small, decision);
     int staying = small.size() - decision.removed.size();
     // Once the large executors run, a small one that dynamic allocation removes must not be replaced.
     decision.floor = ready >= wanted ? wanted : Math.min(total + added, staying + wanted);
     // Nothing was tried unless a task waits, and a busy executor may still become removable.
     decision.isHopeless = state.demand.waiting > 0 && total + added == staying
         && (attempts == 0 || small.stream().noneMatch(executor -> executor.isBusy));
+  }
+
+  /**
+   * Removes an idle small executor if the queue admits no large one, because the application itself may hold the quota. Small pods
+   * that are still queued go too, or they would take that quota.
+   */
+  private void makeRoomInQueue(State state, List<Executor> small, Decision decision) {
+    long unregistered = state.executors.stream().filter(executor -> executor.isObserved && !executor.isRegistered).count();
+    boolean isStuck = state.demand.waiting > 0 && state.queuedPods > 0 && unregistered <= state.queuedPods && decision.removed.isEmpty()
+        && state.executors.stream().noneMatch(executor -> executor.isRegistered && executor.willSuit(state.demand.size));
+    if (!isStuck) {
+      queuedSinceMs = null;
+    } else if (queuedSinceMs == null) {
+      queuedSinceMs = state.nowMs;
+    } else if (state.nowMs - queuedSinceMs >= QUEUE_WAIT_MS) {
+      select(state, small, (int) small.stream().filter(executor -> !executor.isRegistered).count() + 1, false, decision);
+      queuedSinceMs = decision.removed.isEmpty() ? queuedSinceMs : null;
+    }
   }
 
   /** Removes the executors of the surplus, as far as that loses nothing. */

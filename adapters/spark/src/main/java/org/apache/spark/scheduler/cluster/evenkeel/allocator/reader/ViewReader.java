@@ -156,6 +156,7 @@ public final class ViewReader {
     profile.tasksPerExecutor =
         Math.max(1, group.profile.maxTasksPerExecutor(scheduler.sc().conf()));
     profile.overQuotaSinceMs = group.overQuotaSinceMs;
+    profile.queuedPods = group.queuedPods;
     StartTimes times = startTimes.get(profile.id);
     profile.medianStartupMs = times == null ? null : Long.valueOf(times.median());
     return profile.build();

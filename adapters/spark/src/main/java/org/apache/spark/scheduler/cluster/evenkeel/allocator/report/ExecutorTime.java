@@ -33,7 +33,11 @@ final class ExecutorTime {
   synchronized void sample(long nowMs, JsonNode groups, long registeredExecutors) {
     double elapsed = Math.max(0, nowMs - sampledAtMs) / 1000.0;
     sampledAtMs = Math.max(sampledAtMs, nowMs);
-    unscheduled.advance(elapsed, count(groups, "waiting_for_schedule"));
+    long queued = 0;
+    for (JsonNode group : groups) {
+      queued += QueueWait.count(group);
+    }
+    unscheduled.advance(elapsed, Math.max(0, count(groups, "waiting_for_schedule") - queued));
     starting.advance(elapsed, count(groups, "starting") + count(groups, "waiting_for_registration"));
     registrations += Math.max(0, registeredExecutors - registered.executors);
     registered.advance(elapsed, registeredExecutors);

@@ -15,6 +15,9 @@ public final class ProfileView {
   /** Since when a quota has refused the profile's pods, or null. */
   public final Long overQuotaSinceMs;
 
+  /** The number of pods that wait at a scheduling gate. */
+  public final int queuedPods;
+
   /** The median startup time of the latest executors, or null if none has been measured. */
   public final Long medianStartupMs;
 
@@ -25,6 +28,7 @@ public final class ProfileView {
     public int target;
     public int tasksPerExecutor = 1;
     public Long overQuotaSinceMs;
+    public int queuedPods;
     public Long medianStartupMs;
 
     public ProfileView build() {
@@ -38,6 +42,7 @@ public final class ProfileView {
     target = builder.target;
     tasksPerExecutor = builder.tasksPerExecutor;
     overQuotaSinceMs = builder.overQuotaSinceMs;
+    queuedPods = builder.queuedPods;
     medianStartupMs = builder.medianStartupMs;
   }
 }

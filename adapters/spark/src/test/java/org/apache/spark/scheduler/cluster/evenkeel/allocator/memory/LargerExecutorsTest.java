@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Collectors;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.memory.ExecutorSizes.Executor;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.memory.LargerExecutors.Decision;
 import org.apache.spark.scheduler.cluster.evenkeel.allocator.memory.LargerExecutors.Demand;
@@ -103,6 +104,43 @@ final class LargerExecutorsTest {
     assertTrue(model.run(1).decision.isHopeless);
     model.state.executors.forEach(executor -> executor.isObserved = true);
     assertFalse(model.run(1).decision.isHopeless);
+  }
+
+  /** Returns a profile whose two executors fill the quota, with a small and a large queued pod. */
+  private static Model queued() {
+    Model model = new Model(2, 10, true);
+    model.state.canMoveData = true;
+    model.create(SMALL);
+    model.create(LARGE);
+    model.state.executors.forEach(executor -> executor.isObserved = true);
+    model.state.queuedPods = 2;
+    model.fail(1);
+    assertEquals(List.of(), removedAt(model, 0));
+    return model;
+  }
+
+  private static List<String> removedAt(Model model, long nowMs) {
+    model.state.nowMs = nowMs;
+    List<Executor> removed = model.larger.next(model.state).removed;
+    model.state.executors.removeAll(removed);
+    return removed.stream().map(executor -> executor.id).collect(Collectors.toList());
+  }
+
+  @Test
+  void smallExecutorsGiveTheirQuotaToAQueuedLargeOne() {
+    Model model = queued();
+    assertEquals(List.of(), removedAt(model, 29_000));
+    assertEquals(List.of("3", "2"), removedAt(model, 30_000));
+    model.state.queuedPods = 1;
+    assertEquals(List.of(), removedAt(model, 31_000));
+    assertEquals(List.of(), removedAt(model, 90_000), "the last executor's data has no peer");
+  }
+
+  @Test
+  void smallExecutorsStayWhileAnAdmittedOneStarts() {
+    Model model = queued();
+    model.state.queuedPods = 1;
+    assertEquals(List.of(), removedAt(model, 30_000));
   }
 
   @Test

@@ -39,6 +39,18 @@ final class SummaryTest {
   }
 
   @Test
+  void queuedExecutorsDoNotWaitForANode() {
+    String groups =
+        "'a': {'queued': 5, 'reasons': [{'reason': 'gate_window', 'executors': 15}],"
+            + "'unmet': {'waiting_for_schedule': {'executors': 21}}}";
+    ExecutorTime time = new ExecutorTime(0);
+    time.sample(0, json(groups), 0);
+    time.sample(10_000, json(groups), 0);
+    assertEquals(
+        "unscheduled: 10 executor-seconds (100%), waiting for a node", time.lines().get(0));
+  }
+
+  @Test
   void lossesAreSummarizedByCause() {
     Summary.Losses losses = new Summary.Losses();
     assertEquals(List.of("executors lost: none"), losses.lines());
