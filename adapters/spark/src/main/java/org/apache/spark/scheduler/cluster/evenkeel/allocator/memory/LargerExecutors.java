@@ -164,13 +164,14 @@ final class LargerExecutors {
     if (isDynamic && surplus > 0 && ready >= wanted) {
       select(state, small, state.executors.size() - maxExecutors, true, decision);
     }
-    makeRoomInQueue(state, small, decision);
     int staying = small.size() - decision.removed.size();
     // Once the large executors run, a small one that dynamic allocation removes must not be replaced.
     decision.floor = ready >= wanted ? wanted : Math.min(total + added, staying + wanted);
     // Nothing was tried unless a task waits, and a busy executor may still become removable.
     decision.isHopeless = state.demand.waiting > 0 && total + added == staying
         && (attempts == 0 || small.stream().noneMatch(executor -> executor.isBusy));
+    // This follows the floor, because a lower one would withdraw the large pod, which would lose its position in the queue.
+    makeRoomInQueue(state, small, decision);
   }
 
   /**

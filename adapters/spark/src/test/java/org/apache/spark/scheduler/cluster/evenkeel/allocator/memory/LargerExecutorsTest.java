@@ -121,7 +121,8 @@ final class LargerExecutorsTest {
 
   private static List<String> removedAt(Model model, long nowMs) {
     model.state.nowMs = nowMs;
-    List<Executor> removed = model.larger.next(model.state).removed;
+    model.decision = model.larger.next(model.state);
+    List<Executor> removed = model.decision.removed;
     model.state.executors.removeAll(removed);
     return removed.stream().map(executor -> executor.id).collect(Collectors.toList());
   }
@@ -131,6 +132,7 @@ final class LargerExecutorsTest {
     Model model = queued();
     assertEquals(List.of(), removedAt(model, 29_000));
     assertEquals(List.of("3", "2"), removedAt(model, 30_000));
+    assertEquals(4, model.decision.floor, "a lower floor would withdraw the large pod");
     model.state.queuedPods = 1;
     assertEquals(List.of(), removedAt(model, 31_000));
     assertEquals(List.of(), removedAt(model, 90_000), "the last executor's data has no peer");
