@@ -18,6 +18,7 @@ mod faults_on_fake;
 mod features;
 mod fleet_on_fake;
 mod gang_on_fake;
+mod gates_on_fake;
 mod http;
 mod lease_loss_on_fake;
 mod logs;

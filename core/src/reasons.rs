@@ -102,7 +102,7 @@ reasons! {
         WaitingForClaim,
         /// A create request is in flight.
         WaitingForAnswer,
-        /// The pod was created, but is not scheduled yet.
+        /// The pod is not scheduled yet.
         WaitingForSchedule,
         /// The pod is scheduled, but not running yet.
         Starting,
@@ -162,5 +162,7 @@ reasons! {
         StateUnknown => Some(Unmet::WaitingForRegistration),
         /// The worker is busy, and its rollout or move already drains `max_draining` others (SERVICE).
         MaxDraining => None,
+        /// Enough of the group's pods already wait at a scheduling gate (GROW-8).
+        GateWindow => Some(Unmet::WaitingForSchedule),
     }
 }

@@ -2,16 +2,20 @@
 //! `tests/control-plane/build.sh DIR kueue`.
 
 use evenkeel::{
-    Fleet, PodTemplate,
+    Config, Fleet, PodTemplate,
     api::owner::Owner,
-    core::{ends, input::Shutdown, output::Cause, output::Notice},
+    core::{ends, input::Shutdown, output::Cause, output::Notice, plan::Unmet},
     kube::KubeCluster,
 };
 use evenkeel_tests::{control_plane::ControlPlane, engine::Engine, needs_control_plane};
 use serde_json::{Value, json};
-use std::time::{Duration, Instant};
+use std::{
+    collections::BTreeSet,
+    time::{Duration, Instant},
+};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
+const PODS: &str = "/api/v1/namespaces/default/pods";
 
 fn worker() -> Value {
     let resources = json!({"requests": {"cpu": "1"}});
@@ -153,8 +157,7 @@ async fn a_fleet_larger_than_its_quota() {
     (other["apiVersion"], other["kind"]) = (json!("v1"), json!("Pod"));
     other["metadata"]["name"] = json!("other");
     other["metadata"]["labels"]["kueue.x-k8s.io/priority-class"] = json!("high");
-    let pods = "/api/v1/namespaces/default/pods";
-    admin.post(pods, &other).await.expect("created");
+    admin.post(PODS, &other).await.expect("created");
     wait_for_counts(&engine, 1, 3).await;
     let end = Some("preempted_by_queue");
     assert_lost(&engine, &mut lost, 1, Cause::Preempted, end).await;
@@ -162,7 +165,7 @@ async fn a_fleet_larger_than_its_quota() {
     engine
         .shutdown(Shutdown::Delete, Duration::from_secs(10))
         .await;
-    let fleet_pods = format!("{pods}?labelSelector=evenkeel.dev/fleet");
+    let fleet_pods = format!("{PODS}?labelSelector=evenkeel.dev/fleet");
     wait_until("no pods are left", async || {
         admin.get(&fleet_pods).await.expect("a list")["items"] == json!([])
     })
@@ -184,11 +187,10 @@ async fn executors_of_a_queued_driver() {
     let mut driver = worker();
     (driver["apiVersion"], driver["kind"]) = (json!("v1"), json!("Pod"));
     driver["metadata"]["name"] = json!("driver");
-    let pods = "/api/v1/namespaces/default/pods";
-    let created = admin.post(pods, &driver).await.expect("created");
+    let created = admin.post(PODS, &driver).await.expect("created");
     let gates = &created["spec"]["schedulingGates"];
     assert_eq!(gates[0]["name"], "kueue.x-k8s.io/admission", "{created}");
-    let path = format!("{pods}/driver");
+    let path = format!("{PODS}/driver");
     let phase = async || admin.get(&path).await.expect("the pod exists")["status"]["phase"].clone();
     tokio::time::sleep(Duration::from_secs(2)).await;
     assert_eq!(phase().await, "Pending");
@@ -226,7 +228,89 @@ async fn executors_of_a_queued_driver() {
     deleted.expect("deleted");
     wait_until(
         "the executors are garbage collected with the driver",
-        async || admin.get(pods).await.expect("a list")["items"] == json!([]),
+        async || admin.get(PODS).await.expect("a list")["items"] == json!([]),
     )
     .await;
+}
+
+/// Returns the largest number of pods that had a gate at the same time, since the revision `since`.
+fn most_gated_pods(plane: &ControlPlane, since: &str) -> usize {
+    let watch = format!("{PODS}?watch=1&resourceVersion={since}&timeoutSeconds=5");
+    let events = plane.shell(&format!("kubectl get --raw '{watch}'"));
+    let mut gated = BTreeSet::new();
+    let counts = events.lines().map(|line| {
+        let event: Value = serde_json::from_str(line).expect("an event");
+        assert_ne!(event["type"], "ERROR", "{event}");
+        let name = event["object"]["metadata"]["name"].to_string();
+        match event["type"] != "DELETED" && event["object"]["spec"]["schedulingGates"].is_array() {
+            true => gated.insert(name),
+            false => gated.remove(&name),
+        };
+        gated.len()
+    });
+    counts.max().expect("some events")
+}
+
+fn start_large_fleet(plane: &ControlPlane, config: Config) -> Engine {
+    let template = PodTemplate::from_value(worker()).expect("a valid template");
+    let fleet = Fleet::builder("demo").config(config);
+    let cluster = KubeCluster::from_client(plane.client(), "default", "demo");
+    Engine::start(fleet.group("a", 1000, template), cluster)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn few_pods_wait_for_a_full_quota() {
+    needs_control_plane!("few_pods_wait_for_a_full_quota");
+    let Some(plane) = with_kueue().await else {
+        return;
+    };
+    plane.add_queue("default", "team", 30).await;
+    let before = plane.admin().get(PODS).await.expect("a list");
+    let engine = start_large_fleet(&plane, Config::default());
+    let is_full = |engine: &Engine| {
+        let status = engine.status();
+        status.groups.get("a").is_some_and(|it| it.serving == 30)
+    };
+    engine.wait_until("30 are ready", TIMEOUT, is_full).await;
+    // Longer than the group waits for a gate that it does not know.
+    tokio::time::sleep(Duration::from_secs(35)).await;
+    assert!(is_full(&engine));
+
+    engine.handle.scale("a", 30).expect("the fleet is running");
+    wait_for_counts(&engine, 30, 0).await;
+    let since = before["metadata"]["resourceVersion"].as_str();
+    let most = most_gated_pods(&plane, since.expect("a revision"));
+    println!("at most {most} pods were gated");
+    assert!((5..=35).contains(&most), "{most} pods were gated");
+}
+
+/// Compares the time in which a free quota admits 1,000 pods, with and without the window of GROW-8.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "a benchmark"]
+async fn time_to_fill_a_free_quota() {
+    // The rules of version 4 have no window.
+    for rules_version in [4, Config::RULES_VERSION].repeat(2) {
+        let mut plane = ControlPlane::builder().scheduler(true).start().await;
+        plane.start_kueue().await;
+        plane.add_queue("default", "team", 1000).await;
+        let config = Config {
+            rules_version,
+            ..Config::default()
+        };
+        let (start, mut most) = (Instant::now(), 0);
+        let engine = start_large_fleet(&plane, config);
+        loop {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+            let queued = engine.handle.queued().get("a").copied().unwrap_or(0);
+            most = most.max(queued);
+            let is_complete = engine.status().groups.get("a").is_some_and(|group| {
+                group.counting == 1000 && group.short_for(Unmet::WaitingForAnswer) == 0
+            });
+            if is_complete && queued == 0 {
+                break;
+            }
+        }
+        let (time, has_window) = (start.elapsed(), rules_version != 4);
+        println!("window: {has_window}, admitted in {time:.1?}, at most {most} pods were gated");
+    }
 }

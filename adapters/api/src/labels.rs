@@ -14,6 +14,10 @@ pub const FINISHED: &str = "evenkeel.dev/finished";
 pub const MANAGED_BY: (&str, &str) = ("app.kubernetes.io/managed-by", "evenkeel");
 /// Kueue's label for the queue that a pod is submitted to.
 pub const QUEUE: &str = "kueue.x-k8s.io/queue-name";
+/// The label that Kueue puts on the pods that it admits.
+pub const QUEUE_MANAGED: &str = "kueue.x-k8s.io/managed";
+/// Kueue's label or annotation for the pod group that is admitted as a whole.
+pub const POD_GROUP: &str = "kueue.x-k8s.io/pod-group-name";
 /// The annotation that, if `true`, lets a queued pod name its owner as its controller. Kueue then
 /// admits the pod as part of the owner's workload (LIVE-3).
 pub const QUEUED_WITH_OWNER: &str = "evenkeel.dev/queued-with-owner";

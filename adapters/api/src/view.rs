@@ -306,6 +306,13 @@ fn conditions(pod: &Pod, containers: &[(&ContainerStatus, bool)]) -> Conditions 
     if let Some(unscheduled) = unscheduled_condition(pod) {
         let message = unscheduled.message.as_deref().unwrap_or_default();
         conditions.queued = is_gated(unscheduled);
+        if conditions.queued {
+            let metadata = &pod.metadata;
+            conditions.queued_together = metadata.labels.contains_key(labels::POD_GROUP)
+                || metadata.annotations.contains_key(labels::POD_GROUP);
+            conditions.queued_separately =
+                metadata.labels.contains_key(labels::QUEUE_MANAGED) && !conditions.queued_together;
+        }
         conditions.volume_node_conflict = VOLUME_CONFLICT_MESSAGES
             .iter()
             .any(|fragment| message.contains(fragment));

@@ -17,10 +17,10 @@ use std::{
 };
 
 /// The rules, in the order of the design.
-const RULES: [&str; 40] = [
+const RULES: [&str; 41] = [
     "SEE-1", "SEE-2", "SEE-3", "SEE-4", "SEE-5", "GROW-1", "GROW-2", "GROW-3", "GROW-4", "GROW-5",
-    "GROW-6", "GROW-7", "SHRINK-1", "SHRINK-2", "SHRINK-3", "SHRINK-4", "SHRINK-5", "END-1",
-    "END-2", "END-3", "END-4", "FAIL-1", "FAIL-2", "FAIL-3", "LIVE-1", "LIVE-2", "LIVE-3",
+    "GROW-6", "GROW-7", "GROW-8", "SHRINK-1", "SHRINK-2", "SHRINK-3", "SHRINK-4", "SHRINK-5",
+    "END-1", "END-2", "END-3", "END-4", "FAIL-1", "FAIL-2", "FAIL-3", "LIVE-1", "LIVE-2", "LIVE-3",
     "LIVE-4", "ROLL", "CLAIM", "SIZE", "MORE", "SPOT", "NEXT", "GANG", "COST", "POOL", "WORK",
     "SERVICE", "MOVE",
 ];

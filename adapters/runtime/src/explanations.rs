@@ -128,6 +128,11 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
             "the group's max_pending is reached",
             "wait for pending executors to start, or raise the limit",
         ],
+        Reason::GateWindow => [
+            "behind queued pods",
+            "the pods are created once the scheduling gate admits those that already wait",
+            "wait, or raise the queue's quota",
+        ],
         Reason::FleetPendingCap => [
             "fleet's max_pending",
             "the fleet's max_pending is reached",

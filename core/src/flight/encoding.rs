@@ -253,13 +253,15 @@ impl WorkReport {
 impl Conditions {
     /// Returns each flag with its entry, which no kubelet uses as a waiting reason. They are
     /// stored in this order.
-    fn flags(&mut self) -> [(&'static str, &mut bool); 5] {
+    fn flags(&mut self) -> [(&'static str, &mut bool); 7] {
         [
             ("Pulling", &mut self.pulling),
             ("Queued", &mut self.queued),
             ("VolumeElsewhere", &mut self.volume_node_conflict),
             ("NodesLeftOut", &mut self.nodes_excluded),
             ("LabelsChanged", &mut self.labels_changed),
+            ("QueuedSeparately", &mut self.queued_separately),
+            ("QueuedTogether", &mut self.queued_together),
         ]
     }
 }

@@ -212,6 +212,12 @@ impl Config {
         self.rules_version >= 5
     }
 
+    /// GROW-8, ROLL: a group created all its pods, however many waited at a scheduling gate, and a
+    /// rollout waited for those.
+    pub(crate) fn limits_gated_pods(&self) -> bool {
+        self.rules_version >= 5
+    }
+
     /// ROLL: an outdated executor was replaced only after it had registered.
     pub(crate) fn replaces_unregistered_executors(&self) -> bool {
         self.rules_version >= 5

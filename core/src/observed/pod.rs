@@ -153,6 +153,10 @@ pub struct Conditions {
     pub pulling: bool,
     /// A scheduling gate holds the pod until it is admitted, as in a Kueue queue (GROW-6).
     pub queued: bool,
+    /// That gate admits the pod independently of other pods (GROW-8).
+    pub queued_separately: bool,
+    /// That gate admits the pod only together with others, as in a pod group of Kueue (GROW-8).
+    pub queued_together: bool,
     /// Some nodes have capacity for the pod, but its claim's volume cannot be attached to them
     /// (CLAIM).
     pub volume_node_conflict: bool,

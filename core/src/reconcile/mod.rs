@@ -387,6 +387,9 @@ pub(crate) struct GroupSummary<'a> {
     /// SERVICE: the rollout to the current template, which replaces `rolls` in a service.
     pub rollout: Option<Rollout>,
     pub policy: Policy<'a>,
+    /// GROW-8: the number of executors that are not created while others wait at a scheduling gate.
+    /// The other rules treat the group as if its target were that much lower.
+    pub withheld: u64,
 }
 
 impl<'a> GroupSummary<'a> {
@@ -416,7 +419,7 @@ impl<'a> GroupSummary<'a> {
         };
         let template = spec.map_or(0, |spec| spec.template);
         let policy = config.policy(group);
-        Some(Self {
+        let mut summary = Self {
             group,
             index: 0,
             state,
@@ -427,7 +430,15 @@ impl<'a> GroupSummary<'a> {
             requested,
             target,
             rolls,
-        })
+            withheld: 0,
+        };
+        let room = (state.gate_window).room(&state.tally, config.group(group), snapshot.now);
+        // SERVICE: a rollout has its own limits, and may need new pods to remove the waiting ones.
+        if let Some(room) = room.filter(|_| summary.rollout.is_none()) {
+            let replacements = rolls.unassigned.len() as u64 + state.reserved_slots;
+            summary.withheld = summary.shortfall().saturating_sub(room + replacements);
+        }
+        Some(summary)
     }
 
     pub fn counting(&self) -> u64 {
@@ -439,7 +450,7 @@ impl<'a> GroupSummary<'a> {
             return rollout.outdated_missing + rollout.updated_missing;
         }
         let wanted = self.surge_target().min(self.policy.ceiling(self.target));
-        wanted.saturating_sub(self.counting())
+        wanted.saturating_sub(self.counting() + self.withheld)
     }
 
     /// Returns the part of the shortfall that can be created only after a leaving pod is gone

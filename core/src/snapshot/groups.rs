@@ -11,7 +11,7 @@ use crate::{
             hold::{Hold, Rejections},
         },
         gang::Gang,
-        grow::fair_quota::QuotaTurn,
+        grow::{fair_quota::QuotaTurn, gate_window::GateWindow},
         more::{ExtraResources, refused::MemorySizes},
         next::TemplateSelection,
         service::ServiceState,
@@ -244,6 +244,9 @@ pub(crate) struct GroupState {
     pub slow_start: Option<u32>,
     /// GROW-2: what decides whether the group's creates go before those of other groups.
     pub quota_turn: QuotaTurn,
+    /// GROW-8: the limit on the pods that wait at a scheduling gate.
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub gate_window: GateWindow,
     /// FAIL-3: the rejected creates since the last successful one.
     pub rejections: Rejections,
     /// GROW-4 (fixed ramp): the start time of the current batch and the number of creates issued in

@@ -80,6 +80,13 @@ impl RemovalCandidates {
         matches!(rank, Rank::Queued | Rank::Unscheduled).then_some(*id)
     }
 
+    /// Returns the oldest queued executor.
+    pub fn longest_queued(&self) -> Option<ExecutorId> {
+        let unscheduled = (Rank::Unscheduled, Reverse(Moment::LAST), Reverse(MAX_ID));
+        let (rank, _, Reverse(id)) = self.victims.range(..unscheduled).next_back()?;
+        (*rank == Rank::Queued).then_some(*id)
+    }
+
     /// Returns whether an executor has been running since `moment` without ever registering.
     pub fn has_unregistered_since(&self, moment: Moment) -> bool {
         let oldest = self.victims.get_max();

@@ -131,6 +131,7 @@ impl<'a> GroupView<'a> {
             | Reason::Throttled
             | Reason::Ramp
             | Reason::PendingCap
+            | Reason::GateWindow
             | Reason::FleetPendingCap
             | Reason::WaitingForTermination
             | Reason::WaitingForClaim

@@ -2,21 +2,24 @@
 //! until it is admitted.
 
 use super::{Patch, containers::is_finished, timers::Timer, world::World};
-use evenkeel_api::pod::Pod;
-use evenkeel_core::{Name, Span};
-use std::sync::Arc;
+use evenkeel_api::{
+    labels::{GROUP, QUEUE_MANAGED as MANAGED},
+    pod::Pod,
+};
+use evenkeel_core::{Group, Name, Span};
+use std::{collections::BTreeMap, sync::Arc};
 
-/// The label that Kueue puts on the pods it manages, which is also the name of its finalizer.
-const MANAGED: &str = "kueue.x-k8s.io/managed";
 /// Approximate time the queue takes to react to a change.
 const REACTION_TIME: Span = Span(100);
 
 /// The state of the admission queue, which is kept after the queue is disabled.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Queue {
     /// Maximum number of admitted pods. `None` admits all waiting pods, and new pods bypass the
     /// queue.
     pub quota: Option<u64>,
+    /// The part of the quota that each group can reclaim from the others.
+    shares: BTreeMap<Group, u64>,
     busy: bool,
 }
 
@@ -29,10 +32,27 @@ impl World {
         self.wake_queue();
     }
 
+    /// Guarantees each group its share of the [quota](Self::set_queue). Other pods borrow what a
+    /// group doesn't use, and are preempted when it needs that, as in a cohort of Kueue.
+    pub fn set_queue_shares(&mut self, shares: BTreeMap<Group, u64>) {
+        self.overrides.queue.get_or_insert_default().shares = shares;
+        self.wake_queue();
+    }
+
+    /// Returns the pods that use the queue's quota.
+    pub fn admitted_pods(&self) -> impl Iterator<Item = &Pod> {
+        let managed = self.runtimes.iter().filter_map(|(name, runtime)| {
+            let pod = self.store.pods.get(name).filter(|_| !runtime.is_gated())?;
+            pod.metadata.labels.contains_key(MANAGED).then_some(&**pod)
+        });
+        managed.filter(|pod| !is_finished(pod))
+    }
+
     /// Returns whether new pods go through the queue.
     pub(super) fn has_queue(&self) -> bool {
         self.overrides
             .queue
+            .as_ref()
             .is_some_and(|queue| queue.quota.is_some())
     }
 
@@ -51,6 +71,7 @@ impl World {
         };
         queue.busy = false;
         let mut remaining = queue.quota.unwrap_or(u64::MAX);
+        let mut shares = queue.shares.clone();
         let managed_pods = self.runtimes.iter().filter_map(|(name, runtime)| {
             let pod = self.store.pods.get(name)?;
             let managed = pod.metadata.labels.contains_key(MANAGED);
@@ -59,7 +80,17 @@ impl World {
         // Sort admitted pods before gated ones, each by age.
         let mut managed_pods: Vec<(bool, u64, Name)> = managed_pods.collect();
         managed_pods.sort_unstable();
-        for (gated, _, name) in managed_pods {
+        let (guaranteed, borrowing): (Vec<_>, Vec<_>) =
+            managed_pods.into_iter().partition(|(.., name)| {
+                let pod = self.store.pods.get(name).filter(|pod| !is_finished(pod));
+                let group = pod.and_then(|pod| pod.metadata.labels.get(GROUP));
+                match group.and_then(|group| shares.get_mut(&**group)) {
+                    Some(share @ 1..) => *share -= 1,
+                    _ => return false,
+                }
+                true
+            });
+        for (gated, _, name) in guaranteed.into_iter().chain(borrowing) {
             let Some(pod) = self.store.pods.get(&name).cloned() else {
                 continue;
             };

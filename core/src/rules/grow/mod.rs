@@ -1,8 +1,9 @@
-//! GROW-1 to GROW-7: creates missing executors within the limits, and times out their startup.
+//! GROW-1 to GROW-8: creates missing executors within the limits, and times out their startup.
 //!
 //! This file follows one create from its request to its outcome (GROW-3).
 
 pub(crate) mod fair_quota;
+pub(crate) mod gate_window;
 pub(crate) mod limiter;
 pub(crate) mod nodes;
 mod plan;

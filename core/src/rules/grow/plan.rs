@@ -243,6 +243,10 @@ impl<'a> Planner<'a> {
         let (state, group_config) = (summary.state, config.group(summary.group));
         let tally = &state.tally;
         self.wake_for_gang_release(summary);
+        self.record_shortfall(index, Reason::GateWindow, summary.withheld, None);
+        if summary.withheld + summary.shortfall() > 0 {
+            self.wake_at(state.gate_window.changes_at(tally, now), WakeReason::Ramp);
+        }
         let missing = self.missing_without_delay(index, summary);
         let retrying = u64::from(tally.create_retrying);
         if missing == 0 && retrying == 0 {

@@ -101,7 +101,11 @@ impl<'a> Planner<'a> {
             self.sum(|tally| tally.stopping),
         );
         let bounds = [
-            (summary.surge_target(), summary.counting(), 0),
+            (
+                summary.surge_target() - summary.withheld,
+                summary.counting(),
+                0,
+            ),
             (
                 or_unlimited(group_config.max_pending),
                 state.tally.pending.into(),

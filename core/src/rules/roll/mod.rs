@@ -251,11 +251,13 @@ impl Reducer<'_> {
     pub(crate) fn on_rolled(&mut self, id: ExecutorId, group: &Group) {
         // The replacement of such an executor may never be Ready either, which must show as a stall.
         let is_progress = !(self.executors).matches(&id, |it| it.is_never_ready(self.config));
+        // A queued executor stands in for a replacement that has not been created.
+        let stands_in = self.config.limits_gated_pods();
         let (now, snapshot) = (self.now, &mut *self.snapshot);
         if let Some(state) = snapshot.state.groups.get_mut(group) {
             let new = state.rolls.remove(&id).flatten();
             let new = new.and_then(|new| snapshot.executors.get(&new));
-            if new.is_some_and(Executor::is_queued) {
+            if new.map_or(stands_in && state.tally.queued > 0, Executor::is_queued) {
                 // The replacement of an executor that did not serve must become available too.
                 let out_of_service = state.candidates.out_of_service.contains(&id);
                 let required = state.tally.available() + u32::from(out_of_service);

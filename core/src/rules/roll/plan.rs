@@ -154,10 +154,14 @@ impl Planner<'_> {
         // finds more excess, so the number of executors that stay is not known yet.
         let rolls = summary.rolls;
         let is_settled = !(allowance.removed.iter()).any(|id| rolls.active.contains_key(id));
+        let queued = (summary.state.candidates.longest_queued())
+            .filter(|_| is_settled && config.limits_gated_pods())
+            .and_then(|id| snapshot.executors.get(&id));
         let mut cursor = None;
         loop {
             let is_above_floor = is_settled && allowance.above_floor() > 0;
-            cursor = rolls.next_after(cursor, is_above_floor && allowance.has_slack, spare > 0);
+            let all = is_above_floor && allowance.has_slack;
+            cursor = rolls.next_after(cursor, all, spare > 0 || queued.is_some());
             let Some(id) = &cursor else {
                 return;
             };
@@ -171,7 +175,9 @@ impl Planner<'_> {
                 true => is_above_floor || is_unused || !keeps_floor,
                 false => is_above_floor && allowance.may_go_first(old),
             };
-            let is_due = can_go || new.is_some_and(|new| self.should_release_early(new));
+            // A replacement that is still starting is waited for.
+            let awaited = new.filter(|_| !replaced).or(queued);
+            let is_due = can_go || awaited.is_some_and(|it| self.should_release_early(it));
             if is_due && self.release_old(summary, allowance, *id) {
                 spare = spare.saturating_sub(1);
             }
@@ -220,7 +226,7 @@ impl Planner<'_> {
         // Do not start a replacement while the group is below its target or creates are stopped. A
         // backoff does not prevent it: the new executor acts as the probe, which a full group would
         // otherwise never get.
-        let full = summary.counting() >= summary.surge_target();
+        let full = summary.counting() + summary.withheld >= summary.surge_target();
         if limit == 0 || !full || self.stopped.is_some() {
             return;
         }
@@ -295,12 +301,12 @@ impl Planner<'_> {
         }
     }
 
-    /// Returns whether to release the old executor before its replacement has started. That happens
-    /// once the replacement has been queued for `pending_protection`, because it would stay queued
+    /// Returns whether to release an old executor although its rollout waits for `awaited`. That
+    /// happens once `awaited` has been queued for `pending_protection`, because it would stay queued
     /// forever if the group fills its quota.
-    fn should_release_early(&mut self, new: &Executor) -> bool {
+    fn should_release_early(&mut self, awaited: &Executor) -> bool {
         let protection = self.config.shrinking.pending_protection;
-        let queued = new.seen().filter(|_| new.is_queued());
+        let queued = awaited.seen().filter(|_| awaited.is_queued());
         let until = queued.map(|seen| seen.startup_phase_since.after(protection));
         self.check_due(until, WakeReason::Roll)
     }

@@ -269,6 +269,7 @@ impl<S: Scope> Reducer<'_, S> {
         let (now, first) = (self.now, transition.is_first());
         let (startup_phase, startup_phase_since) =
             startup_phase(now, executor.seen(), view).unzip();
+        self.observe_gate(executor, view, startup_phase == Some(StartupPhase::Queued));
         // An adopted pod without a node may have left a queue while no controller was watching.
         let unknown = executor.adopted && first && view.node.is_none();
         if (executor.is_queued() || unknown) && startup_phase != Some(StartupPhase::Queued) {
