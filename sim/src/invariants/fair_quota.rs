@@ -27,8 +27,9 @@ const AFTER_CREATE: [Unmet; 5] = [
 /// Checks invariant L6.
 #[derive(Clone, Debug, Default)]
 pub struct FairQuota {
-    /// When each process last learned that a quota had refused a group.
-    refused: BTreeMap<(u32, Group), Time>,
+    /// When each process last learned that a quota had refused a group, and in which incarnation. A
+    /// later one starts like a new process.
+    refused: BTreeMap<(u32, Group), (Time, u32)>,
     /// The groups whose next create must wait for a probe (FAIL-2).
     backing_off: BTreeSet<(u32, Group)>,
     /// The groups that have sent a create in the current step, with its time.
@@ -115,7 +116,8 @@ impl FairQuota {
                 && status.short_for(Unmet::Quota) > 0
                 && !self.backing_off.contains(&key)
                 && !open.any(|open| created_group(&open.action) == Some(group));
-            let waited = self.refused.get(&key).map(|at| since.since(*at));
+            let refused = (self.refused.get(&key)).filter(|it| it.1 == model.incarnation);
+            let waited = refused.map(|(at, _)| since.since(*at));
             if let Some(waited) = waited.filter(|waited| starves && *waited > REFUSAL_VALIDITY) {
                 return violated(format!(
                     "group {growing} grows, although group {group} has no pod and has not tried the \
@@ -162,8 +164,9 @@ impl Invariant for FairQuota {
             } => {
                 let model = ground_truth.processes.get(process);
                 let open = model.and_then(|model| model.open_actions.get(action));
-                if let Some(group) = open.and_then(|open| created_group(&open.action)) {
-                    self.refused.insert((*process, group.clone()), *at);
+                let group = open.and_then(|open| created_group(&open.action));
+                if let Some((model, group)) = model.zip(group) {
+                    (self.refused).insert((*process, group.clone()), (*at, model.incarnation));
                 }
             }
             Fact::Output {
