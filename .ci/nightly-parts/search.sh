@@ -19,6 +19,7 @@ search small 100000 10000 --size small
 search middle 3000 300 --size middle
 search large 60 6 --size large
 search scale-in 20000 10000 --size small --faults scale-in
+search shared-queue 10000 5000 --size small --faults shared-queue
 search pool 1000000 100000 --faults pool --no-oracle
 search workers 100000 10000 --faults workers --no-oracle
 search fleets 20000 10000 --faults fleets

@@ -72,6 +72,14 @@ fn scale_in_converges_and_keeps_the_last_executor() {
 }
 
 #[test]
+fn groups_in_a_shared_queue_get_their_quota() {
+    for seed in 0..20 {
+        let case = generate::test_case(seed, Some(Size::Small), &Mix::SharedQueue);
+        assert_eq!(play(&case).violation, None, "seed {seed}");
+    }
+}
+
+#[test]
 fn test_case_round_trips_through_yaml() {
     for seed in 0..20 {
         let case = generate::test_case(seed, Some(Size::Small), &Mix::Swarm);

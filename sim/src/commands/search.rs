@@ -47,7 +47,8 @@ pub struct Args {
     #[arg(long)]
     jobs: Option<usize>,
     /// Faults to inject: a comma-separated list of kinds, `swarm` for a random subset per seed,
-    /// `scale-in` for the same with idle executors removed, `pool` for a pool and its clients,
+    /// `scale-in` for the same with idle executors removed, `shared-queue` for the same in a queue
+    /// with borrowing and preemption, `pool` for a pool and its clients,
     /// `workers` for self-reporting workers, `fleets` for operators and their Fleet, or `company` for
     /// the faults of a company's cluster. `list` prints all kinds. The target `backend` takes `swarm` or `cloud`.
     #[arg(long, default_value = "swarm")]
@@ -325,6 +326,7 @@ fn parse_mix(faults: &str) -> Result<Mix, String> {
         "workers" => return Ok(Mix::Workers),
         "company" => return Ok(Mix::Company),
         "scale-in" => return Ok(Mix::ScaleIn),
+        "shared-queue" => return Ok(Mix::SharedQueue),
         _ => {}
     }
     let kinds: Result<Vec<Kind>, String> =

@@ -7,6 +7,7 @@ mod faults;
 mod fleets;
 mod pool;
 mod schedule;
+mod shared_queue;
 mod workers;
 
 pub use schedule::fault_schedule;
@@ -97,6 +98,8 @@ pub enum Mix {
     /// Like [`Swarm`](Self::Swarm), but every fleet has its protections, and meets the faults of a
     /// company's cluster. In a swarm, a quarter of the small test cases do.
     Company,
+    /// Like [`Swarm`](Self::Swarm), but the groups share a queue that outlasts the other faults.
+    SharedQueue,
 }
 
 /// Generates the test case for `seed`. If `size` is `None`, 90% of the test cases are small, 9%
@@ -115,6 +118,11 @@ pub fn test_case(seed: u64, size: Option<Size>, mix: &Mix) -> TestCase {
     if *mix == Mix::ScaleIn {
         let mut case = test_case(seed, size, &Mix::Swarm);
         config::enable_scale_in(&mut Generator::named_stream(seed, "scale-in"), &mut case);
+        return case;
+    }
+    if *mix == Mix::SharedQueue {
+        let mut case = test_case(seed, size, &Mix::Swarm);
+        shared_queue::extend(&mut Generator::named_stream(seed, "queue"), &mut case);
         return case;
     }
     let mut rng = Generator(fastrand::Rng::with_seed(seed));
@@ -219,7 +227,7 @@ const PROCESS_KINDS: [Kind; 7] = [
 fn generate_kinds(rng: &mut Generator, mix: &Mix) -> Vec<Kind> {
     match mix {
         Mix::Only(kinds) => kinds.clone(),
-        Mix::Swarm | Mix::Pool | Mix::Workers | Mix::ScaleIn | Mix::Company => {
+        _ => {
             // Usually enable few kinds and occasionally many, because some faults mask others.
             let share = rng.choose(&[2u8, 5, 10, 20, 40]);
             let outgrows = rng.percent(4);

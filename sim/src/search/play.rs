@@ -127,6 +127,7 @@ fn run(
         simulation.calm();
     }
     if simulation.violation().is_none() && case.ends_at.is_none() {
+        simulation.settle_shared_queue(convergence_timeout(case));
         simulation.come_to_rest(convergence_timeout(case), observation_time(&case.config));
         summary = simulation.rested();
     }

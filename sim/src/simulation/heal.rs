@@ -209,7 +209,7 @@ impl Simulation {
             && roll_intervals.all(|every| every.is_none())
     }
 
-    fn resume_if_halted(&mut self, start: Time) {
+    pub(super) fn resume_if_halted(&mut self, start: Time) {
         let halted = self.controller().is_some_and(|controller| {
             let mut groups = controller.status().groups.values();
             groups.any(|group| group.short_for(Unmet::Halted) > 0)

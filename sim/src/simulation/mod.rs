@@ -12,6 +12,7 @@ mod inject;
 mod network;
 mod process;
 mod protections;
+mod shared_queue;
 mod shutdown;
 mod steps;
 mod watches;
@@ -22,7 +23,7 @@ use crate::{
     engine::{Engine, EngineContext},
     invariants::{Checker, Fact},
     recorder::Recorder,
-    test_case::{Event, PodFault, Protections},
+    test_case::{Event, PodFault, Protections, SharedQueue},
 };
 use evenkeel::{
     api::{
@@ -107,6 +108,7 @@ pub struct Simulation {
     /// Lifetime of executors that start before the given time. If `None`, executors run until they
     /// are terminated.
     short_lifetime: Option<(Span, Time)>,
+    shared_queue: Option<SharedQueue>,
     /// Memory, in bytes, that executors need if they start before the given time.
     required_memory: Option<(u64, Time)>,
     /// A pending crash of the newest process, which one of its writes will trigger.
@@ -173,6 +175,7 @@ impl Simulation {
             broken_groups: BTreeSet::new(),
             lease_writes: BTreeMap::new(),
             short_lifetime: None,
+            shared_queue: None,
             required_memory: None,
             crash_trigger: None,
             events_at_instant: (Time(0), 0),

@@ -7,6 +7,7 @@ use evenkeel::{
     fake::{Admission, Subject},
 };
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// An event that is scheduled for a point in simulation time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,6 +17,15 @@ pub struct Happening {
     /// The event to inject.
     #[serde(flatten)]
     pub what: Event,
+}
+
+/// An admission queue in which groups borrow the quota that others don't use.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SharedQueue {
+    /// Number of pods that the queue admits at a time.
+    pub pods: u64,
+    /// The part of that quota which each group can reclaim by preempting the others.
+    pub shares: BTreeMap<Group, u64>,
 }
 
 /// The type of API request that a fault applies to.
@@ -409,6 +419,8 @@ pub enum Event {
         /// Duration of the fault.
         lasts: Span,
     },
+    /// New pods wait in this queue, which stays when the other faults are healed.
+    SharedQueue(SharedQueue),
     /// Executors that start while the fault is active exit successfully after a short time.
     ShortLives {
         /// Time that each executor runs before it exits.
@@ -593,7 +605,7 @@ impl Event {
             Self::Break(_) => Kind::BrokenGroup,
             Self::Full(_) => Kind::FullCluster,
             Self::Gated(_) => Kind::Gated,
-            Self::Queue { .. } => Kind::Queue,
+            Self::Queue { .. } | Self::SharedQueue(_) => Kind::Queue,
             Self::ShortLives { .. } => Kind::ShortLives,
             Self::NodeDrain { .. } => Kind::NodeDrain,
             Self::SoldOut(_) => Kind::SoldOut,
@@ -681,7 +693,9 @@ impl Event {
                     | PodFault::LosesLabel(Some(lasts)),
                 ..
             } => *lasts,
-            Self::Break(_) | Self::LimitRange(_) | Self::LargestPod(_) => Span(u64::MAX),
+            Self::Break(_) | Self::LimitRange(_) | Self::LargestPod(_) | Self::SharedQueue(_) => {
+                Span(u64::MAX)
+            }
             _ => Span(0),
         }
     }

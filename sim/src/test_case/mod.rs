@@ -9,8 +9,8 @@ mod termination;
 
 pub use crate::case_file::{ExpectedViolation, FORMAT, ParseError};
 pub use event::{
-    EngineFault, Event, ExecutorReport, ForeignPod, Happening, PodFault, RequestFault, SpecChange,
-    Verb,
+    EngineFault, Event, ExecutorReport, ForeignPod, Happening, PodFault, RequestFault, SharedQueue,
+    SpecChange, Verb,
 };
 pub use fleet::{FleetFault, FleetPlan, Quality, Workers};
 pub(crate) use fleet::{RELEASES, SIDECAR};

@@ -370,3 +370,22 @@ quota-turns-never-slow-down:
             if PLANTED {
                 return false;
             }
+
+no-gate-window:
+  rule: GROW-8
+  what: a group creates all its pods although they wait at a gate
+  found-by: [scenarios]
+  edits:
+    - file: core/src/rules/grow/gate_window.rs
+      text: (!is_open).then_some(room)
+      becomes: (!is_open && !PLANTED).then_some(room)
+
+gate-window-stays-closed:
+  rule: GROW-8
+  what: a group creates no further pod once the gate has admitted all that were waiting
+  mix: shared-queue
+  found-by: [L9]
+  edits:
+    - file: core/src/rules/grow/gate_window.rs
+      text: ".map_or(BASE, |it| it.size)"
+      becomes: ".map_or(if PLANTED { 0 } else { BASE }, |it| it.size)"

@@ -15,6 +15,7 @@ impl Simulation {
                 self.set_fault_timer(Span(lasts.0 / 2), resize);
                 self.set_fault_timer(lasts, FaultTimer::End(ClusterFault::Queue(then)));
             }
+            Event::SharedQueue(ref queue) => self.set_shared_queue(queue.clone()),
             Event::Webhook(lasts) => {
                 self.fail_webhook_for_group(Span(lasts.0 / 2));
                 self.start_fault(ClusterFault::SidecarWebhook, Some(lasts));
