@@ -201,6 +201,17 @@ impl Kernel {
         self.machine.storage.fill(is_full);
     }
 
+    /// Sets whether the next host that needs a new block finds its disks full. They stay full until
+    /// [`fill_disks`](Self::fill_disks) leaves that host out.
+    pub fn fill_next_disk(&mut self, is_due: bool) {
+        self.machine.storage.fills_next = is_due;
+    }
+
+    /// Returns the host that [`fill_next_disk`](Self::fill_next_disk) has hit since the last call.
+    pub fn take_filled_disk(&mut self) -> Option<Ipv4Addr> {
+        self.machine.storage.filled.take()
+    }
+
     /// Sends SIGTERM. Like the first process of a container, one without a handler ignores it.
     pub fn terminate(&mut self, host: Ipv4Addr) {
         if let Some(process) = self.processes.get_mut(&host) {

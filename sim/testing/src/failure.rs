@@ -164,7 +164,7 @@ impl Report {
         }
         self.faults.iter().try_for_each(|it| writeln!(f, "{it}"))?;
         if !self.worker_errors.is_empty() {
-            writeln!(f, "\nThe workers' last errors:")?;
+            writeln!(f, "\nThe last errors of workers and services:")?;
             (self.worker_errors.iter()).try_for_each(|it| writeln!(f, "{it}"))?;
         }
         writeln!(f, "\nThe last events:")?;

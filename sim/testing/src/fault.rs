@@ -58,8 +58,8 @@ pub enum Fault {
     /// driver had not synced, and resets a connection only when a worker sends on it. Channels close at
     /// the restart.
     DriverMachineLoss,
-    /// The disk of a program has no free block for a while. A driver that exits with an error meanwhile
-    /// is started again. Only [programs](crate#processes) have this fault.
+    /// The next process that needs a new block finds its disk full for a while. A driver that exits with
+    /// an error in that time is started again. Only [programs](crate#processes) have this fault.
     DiskFull,
     /// A supporting service crashes, hangs, is cut off or loses its machine, and later returns. Only
     /// [programs](crate#processes) with such a service have this fault.

@@ -314,7 +314,10 @@ impl<'a> Run<'a> {
                     state.crash_driver(downtime);
                     return;
                 }
-                state.record("the driver returns".to_owned());
+                state.record(match exit.code {
+                    0 => "the driver returns".to_owned(),
+                    code => format!("the driver exits with code {code}"),
+                });
                 self.returned_at = Some(state.now());
                 if exit.code != 0 {
                     let error = exit.error.unwrap_or(format!("exit code {}", exit.code));
@@ -331,7 +334,7 @@ impl<'a> Run<'a> {
                     format!("service {} {exit}", service.name),
                 );
                 state.record(event.clone());
-                if state.log.faults.is_empty() {
+                if !state.services[index].is_disturbed {
                     state.fail("service", event);
                 }
                 let restart = state.now().after(SERVICE_BACKOFF);

@@ -212,7 +212,9 @@ fn omitted_registration_fails() {
         sigterm().await;
     };
     let report = failure(simulation(driver, worker), "was not registered within 60").to_string();
-    let (_, errors) = report.split_once("The workers' last errors:").unwrap();
+    let (_, errors) = report
+        .split_once("The last errors of workers and services:")
+        .unwrap();
     assert!(
         errors.contains("worker 1-1 prints: cannot connect"),
         "{report}"

@@ -98,6 +98,39 @@ fn driver_that_gives_up_on_a_full_disk_is_started_again() {
 }
 
 #[test]
+fn full_disk_hits_the_next_process_that_writes() {
+    let worker = async || {
+        tokio::time::sleep(secs(15)).await;
+        println!("{:?}", fs::write("file", "text").map_err(|it| it.kind()));
+        sigterm().await;
+    };
+    let driver = async || run_fleet(IMAGE).await;
+    let writing = simulation(driver, worker).inject(secs(1), Fault::DiskFull);
+    let summary = writing.sometimes("StorageFull").check(0..4);
+    assert_eq!(summary.injected(Fault::DiskFull), 4);
+}
+
+#[test]
+fn full_disk_without_a_write_has_no_effect() {
+    let simulation = Simulation::new().driver_program("/bin/sleep", ["5"]);
+    failure(simulation.inject(secs(1), Fault::DiskFull), "had no effect");
+}
+
+#[test]
+fn unrelated_fault_does_not_excuse_the_exit_of_a_service() {
+    let simulation = Simulation::new().driver_program("/bin/sleep", ["300"]);
+    let simulation = simulation.service_program("database", "/bin/sleep", ["8"]);
+    let simulation = simulation.inject(secs(1), Fault::DriverCrash);
+    failure(simulation, "service database exits with code 0");
+}
+
+#[test]
+#[should_panic(expected = "two Services have the name")]
+fn services_need_different_names() {
+    drop((Simulation::new().service("a")).service_program("a", "/bin/sleep", ["8"]));
+}
+
+#[test]
 fn service_that_exits_by_itself_fails_the_run() {
     let simulation = Simulation::new().driver_program("/bin/sleep", ["5"]);
     let simulation = simulation.service_program("database", "/bin/cat", ["missing"]);

@@ -31,6 +31,10 @@ pub struct Storage {
     directory: Directory,
     volumes: BTreeMap<VolumeId, Volume>,
     count: u64,
+    /// Whether the next write that needs a new block finds its disk full.
+    pub fills_next: bool,
+    /// The host to which that has happened.
+    pub filled: Option<Ipv4Addr>,
 }
 
 struct Volume {
@@ -55,6 +59,8 @@ impl Storage {
             directory: Directory::create(parent)?,
             volumes: BTreeMap::new(),
             count: 0,
+            fills_next: false,
+            filled: None,
         })
     }
 
@@ -220,6 +226,13 @@ impl Storage {
         let Some(volume) = self.volumes.get_mut(&id).filter(|_| needed > allocated) else {
             return wanted;
         };
+        if volume.limit.is_none() && std::mem::take(&mut self.fills_next) {
+            let host = *self.filled.insert(volume.host);
+            for volume in self.volumes.values_mut().filter(|it| it.host == host) {
+                volume.limit = Some(volume.count_used());
+            }
+            return allocated;
+        }
         if volume.free_at_least() < needed - allocated {
             volume.count_used();
         }

@@ -2,6 +2,7 @@
 //! runs the driver or a service.
 
 use crate::{
+    Fault,
     hosts::{
         DRIVER,
         links::{Cut, Shape},
@@ -34,6 +35,8 @@ pub(crate) struct Service {
     pub name: String,
     pub host: String,
     pub is_running: bool,
+    /// Whether an outage or a full disk has hit it, after which it may exit.
+    pub is_disturbed: bool,
 }
 
 impl MachineFault {
@@ -88,16 +91,7 @@ impl State {
                 self.excuse_retransmissions(end);
                 format!("the driver's machine goes silent, and restarts after {duration}")
             }
-            MachineFault::DiskFull => {
-                let mut hosts = self.pod_hosts();
-                hosts.extend(
-                    self.driver
-                        .map(|_| (DRIVER.to_owned(), "the driver".to_owned())),
-                );
-                let (host, name) = pick(hosts, victim)?;
-                self.fill_disk(host, end)?;
-                format!("the disk of {name} is full for {duration}")
-            }
+            MachineFault::DiskFull => unreachable!("it waits for a write"),
             MachineFault::Service(outage) => self.disturb_service(outage, victim, lasts)?,
         })
     }
@@ -115,20 +109,36 @@ impl State {
         (pods.chain(services.map(|it| (it.host.clone(), format!("service {}", it.name))))).collect()
     }
 
-    fn fill_disk(&mut self, host: String, end: Time) -> Option<()> {
-        (!self.silences.full_disks.contains_key(&host)).then_some(())?;
+    /// Returns whether a full disk waits for the next process that writes.
+    pub fn awaits_write(&self) -> bool {
+        self.faults.full_disk.is_some()
+    }
+
+    /// Starts the waiting fault, because the process `name` on `host` has found its disk full.
+    pub fn on_disk_filled(&mut self, host: String, name: &str) {
+        let Some((index, lasts)) = self.faults.full_disk.take() else {
+            return;
+        };
+        let (end, duration) = (self.now().after(lasts), seconds(lasts.0));
+        self.faults.scripted.remove(&index);
+        let description = format!("the disk of {name} is full for {duration}");
+        self.record_fault(Some(Fault::DiskFull), description);
+        for service in self.services.iter_mut().filter(|it| it.host == host) {
+            service.is_disturbed = true;
+        }
+        self.pods_changed = true;
         self.silences.full_disks.insert(host.clone(), end);
         self.excuse_until(end);
         self.heal_at(end, move |state| {
             _ = state.silences.full_disks.remove(&host)
         });
-        Some(())
     }
 
     fn disturb_service(&mut self, outage: Outage, victim: u32, lasts: Span) -> Option<String> {
         let index = pick(Vec::from_iter(0..self.services.len()), victim)?;
         let Service { name, host, .. } = Some(&self.services[index]).filter(|it| it.is_running)?;
         let (name, host) = (name.clone(), host.clone());
+        self.services[index].is_disturbed = true;
         let (end, duration) = (self.now().after(lasts), seconds(lasts.0));
         let description = match outage {
             Outage::Crash => {

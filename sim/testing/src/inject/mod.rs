@@ -38,6 +38,8 @@ pub(crate) struct ActiveFaults {
     /// Whether a scripted fault waits for its victim, which a random fault may have taken.
     pub is_patient: bool,
     crash: Option<Crash>,
+    /// The index in the plan and the duration of a full disk that waits for a write.
+    full_disk: Option<(usize, Span)>,
 }
 
 /// How a fault changes one request.
@@ -82,6 +84,14 @@ impl State {
                         return self.faults.requests.push((index, *fault, verb, fate));
                     }
                     Effect::Crash(crash) => return self.faults.crash = Some(crash),
+                    Effect::Machine {
+                        kind: MachineFault::DiskFull,
+                        lasts,
+                        ..
+                    } => match self.faults.full_disk {
+                        Some((other, _)) if self.faults.scripted.contains_key(&other) => None,
+                        _ => return self.faults.full_disk = Some((index, lasts)),
+                    },
                     Effect::Plain(ref event) => self.apply(event),
                     Effect::Silence {
                         kind,
@@ -112,10 +122,11 @@ impl State {
         }
     }
 
-    /// Discards the random faults that still wait for a request.
+    /// Discards the random faults that still wait for a request or a write.
     pub fn discard_waiting_faults(&mut self) {
         let faults = &mut self.faults;
         (faults.requests).retain(|(index, ..)| faults.scripted.contains_key(index));
+        (faults.full_disk).take_if(|(index, _)| !faults.scripted.contains_key(index));
         faults.crash = None;
     }
 

@@ -87,6 +87,13 @@ pub(super) fn address_of(host: &str) -> Ipv4Addr {
     }
 }
 
+fn host_at(address: Ipv4Addr) -> String {
+    match address {
+        DRIVER_ADDRESS => DRIVER.to_owned(),
+        pod => pod.to_string(),
+    }
+}
+
 impl Shared {
     pub async fn run(
         &self,
@@ -120,7 +127,14 @@ impl Shared {
     fn run_processes(&self) -> bool {
         let (connection, mut kernel) = (connection(), self.sockets.kernel());
         let mut processes = self.processes.borrow_mut();
-        while let Some((host, event)) = kernel.run() {
+        loop {
+            kernel.fill_next_disk(connection.state().awaits_write());
+            let next = kernel.run();
+            if let Some(host) = kernel.take_filled_disk() {
+                let name = processes.get(&host).map_or("a pod", |it| it.output.name());
+                connection.state().on_disk_filled(host_at(host), name);
+            }
+            let Some((host, event)) = next else { break };
             let process = processes.get_mut(&host).expect("the process was started");
             if let Event::Output(Stream::Opened(number), bytes) = &event {
                 let follower = process.flights.entry(*number).or_default();
@@ -223,10 +237,7 @@ impl Machines {
         kernel.freeze(|host| frozen.contains(&host));
         let full = BTreeSet::from_iter(self.faults.full_disks.iter().map(|it| address_of(it)));
         kernel.fill_disks(|host| full.contains(&host));
-        let named = |address: Ipv4Addr| match address {
-            DRIVER_ADDRESS => (address, DRIVER.to_owned()),
-            pod => (address, pod.to_string()),
-        };
+        let named = |address| (address, host_at(address));
         let hosts = kernel.network().hosts();
         let hosts = Vec::from_iter(hosts.filter(|it| it != api::ADDRESS.ip()).map(named));
         let cut_off = self.faults.cuts.iter().flat_map(|cut| &cut.hosts);

@@ -55,7 +55,16 @@ impl Programs {
             name: it.name.clone(),
             host: it.address.to_string(),
             is_running: false,
+            is_disturbed: false,
         }))
+    }
+
+    fn assert_new_service(&self, name: &str) {
+        let mut names = (self.supporting.iter().map(|it| &it.name)).chain(&self.services);
+        assert!(
+            !names.any(|it| it == name),
+            "two Services have the name {name:?}"
+        );
     }
 }
 
@@ -91,7 +100,11 @@ impl Simulation {
     }
 
     /// Adds a Service in the namespace `default`, whose DNS names resolve to the driver's address.
+    ///
+    /// # Panics
+    /// Panics if another Service has this name.
     pub fn service(mut self, name: &str) -> Self {
+        self.programs().assert_new_service(name);
         self.programs().services.push(name.to_owned());
         self
     }
@@ -101,13 +114,17 @@ impl Simulation {
     ///
     /// It starts with the run, and again after each [outage](crate::Fault::ServiceOutage), always with the
     /// same address and working directory. `$(POD_IP)` in an argument stands for that address. The run
-    /// fails if it exits before any fault.
+    /// fails if it exits before an outage or a full disk has hit it.
+    ///
+    /// # Panics
+    /// Panics if another Service has this name.
     pub fn service_program(
         mut self,
         name: &str,
         program: impl AsRef<Path>,
         args: impl IntoIterator<Item: Into<String>>,
     ) -> Self {
+        self.programs().assert_new_service(name);
         let supporting = &mut self.programs().supporting;
         supporting.push(Supporting {
             name: name.to_owned(),

@@ -118,7 +118,8 @@ impl Output {
     fn record(&mut self, state: &mut State, stream: Stream, line: String) {
         let event = format!("{} prints: {line}", self.name);
         if stream == Stream::Stderr {
-            if self.is_worker {
+            // An omission is reported with its own time, although the run goes on.
+            if self.is_worker && state.log.omission.is_none() {
                 let event = trace::line(state.now(), &event);
                 let errors = &mut state.log.worker_errors;
                 errors.retain(|(earlier, _)| *earlier != line);
