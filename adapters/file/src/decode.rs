@@ -187,6 +187,8 @@ pub(super) fn closest<'a>(found: &str, known: &[&'a str]) -> Option<&'a str> {
     let normalized = found.to_lowercase().replace('-', "_");
     known
         .iter()
+        // The distance is slow to compute, and much longer text can't be close enough.
+        .filter(|name| normalized.chars().nth(2 * name.len()).is_none())
         .map(|name| (strsim::damerau_levenshtein(&normalized, name), *name))
         .filter(|(distance, name)| *distance <= name.len().max(normalized.len()) / 3)
         .min()

@@ -32,8 +32,7 @@ impl FileError {
             file: file.to_owned(),
             at: at.filter(|at| at.line > 0),
             field,
-            // Keep the message on one line, even if it quotes several lines of the file.
-            what: message.split_whitespace().collect::<Vec<_>>().join(" "),
+            what: abridge(message),
         }
     }
 
@@ -41,6 +40,18 @@ impl FileError {
     pub(super) fn without_field(file: &str, at: Option<Position>, message: &str) -> Self {
         Self::new(file, at, FieldPath::default(), message)
     }
+}
+
+/// Returns `message` on one line, and without its middle if it quotes a long value.
+fn abridge(message: &str) -> String {
+    const KEPT_AT_EACH_END: usize = 1000;
+    let mut line = message.split_whitespace().collect::<Vec<_>>().join(" ");
+    let mut offsets = line.char_indices().map(|(offset, _)| offset);
+    let middle = (offsets.nth(KEPT_AT_EACH_END)).zip(offsets.nth_back(KEPT_AT_EACH_END));
+    if let Some((from, to)) = middle {
+        line.replace_range(from..to, "…");
+    }
+    line
 }
 
 impl fmt::Display for FileError {

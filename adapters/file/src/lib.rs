@@ -12,6 +12,8 @@ mod fleet;
 mod formatting_tests;
 mod group;
 pub mod keys;
+#[cfg(test)]
+mod limit_tests;
 mod node;
 pub mod running;
 pub mod stdio;

@@ -10,12 +10,16 @@ use serde::{
     Deserialize, Deserializer,
     de::{Error, MapAccess, SeqAccess, Visitor},
 };
-use serde_saphyr::{Budget, Location, Options, Spanned};
+use serde_saphyr::{Budget, Location, Options, Spanned, budget::BudgetBreach};
 use std::{borrow::Cow, fmt};
 
 /// Maximum nesting depth. No fleet file needs more, and parsing deeper documents could overflow the
 /// stack.
 const MAX_DEPTH: usize = 32;
+/// Maximum size of a key. The longest key in Kubernetes, a label's, has 317 bytes.
+const MAX_KEY_BYTES: usize = 1 << 10;
+/// Maximum size of a value. By default, Kubernetes stores no object of more than 1.5 MiB.
+const MAX_VALUE_BYTES: usize = 1 << 20;
 
 /// A YAML value and its position in the file.
 #[derive(Clone, Debug)]
@@ -253,6 +257,10 @@ fn error_message(error: &serde_saphyr::Error) -> String {
             let key = key.as_deref().unwrap_or("in this map");
             format!("duplicate key {key}; remove one of them")
         }
+        serde_saphyr::Error::AliasError { error, .. } => error_message(error),
+        serde_saphyr::Error::Budget { breach, .. } => breach_message(breach),
+        serde_saphyr::Error::AliasReplayLimitExceeded { .. } => TOO_LARGE.to_owned(),
+        serde_saphyr::Error::Message { msg, .. } => msg.clone(),
         _ => {
             let text = error.to_string();
             let line = text.lines().next().unwrap_or_default();
@@ -260,6 +268,23 @@ fn error_message(error: &serde_saphyr::Error) -> String {
             format!("invalid YAML: {}", &line[..end])
         }
     }
+}
+
+const TOO_LARGE: &str = "the file is too large: with its aliases expanded, it may have 250,000 keys \
+                         and values, and 64 MiB of text";
+
+/// Describes a limit of the parser that the file exceeds.
+fn breach_message(breach: &BudgetBreach) -> String {
+    let (what, found) = match *breach {
+        BudgetBreach::Depth { depth } => ("levels of nesting", depth),
+        BudgetBreach::Aliases { aliases } => ("aliases", aliases),
+        BudgetBreach::Anchors { anchors } => ("anchors", anchors),
+        BudgetBreach::Documents { documents } => ("YAML documents", documents),
+        BudgetBreach::MergeKeys { merge_keys } => ("merge keys (<<)", merge_keys),
+        _ => return TOO_LARGE.to_owned(),
+    };
+    // The parser stops at the first one above its limit.
+    format!("the file has more than {} {what}", found.saturating_sub(1))
 }
 
 fn position(location: &Location) -> Option<Position> {
@@ -284,6 +309,9 @@ impl<'de> Deserialize<'de> for Node {
 impl<'de> Deserialize<'de> for Key {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let spanned = Spanned::<String>::deserialize(deserializer)?;
+        if spanned.value.len() > MAX_KEY_BYTES {
+            return Err(Error::custom("this key exceeds the limit of 1 KiB"));
+        }
         Ok(Self {
             at: position(&spanned.referenced).unwrap_or_default(),
             name: spanned.value,
@@ -327,6 +355,9 @@ impl<'de> Visitor<'de> for ContentVisitor {
     }
 
     fn visit_str<E: Error>(self, value: &str) -> Result<Content, E> {
+        if value.len() > MAX_VALUE_BYTES {
+            return Err(E::custom("this value exceeds the limit of 1 MiB"));
+        }
         Ok(Content::Text(value.to_owned()))
     }
 

@@ -110,6 +110,7 @@ impl Ledger {
                 (Step::Key(name), other) if other == parent => Some(name.as_str()),
                 _ => None,
             });
+        let siblings = siblings.filter(|name| name.len().abs_diff(key.len()) <= 8);
         let distances = siblings.map(|name| (strsim::osa_distance(name, key), name));
         let (distance, name) = distances.min()?;
         (distance <= 2 && distance * 3 <= key.len()).then_some(name)

@@ -18,7 +18,8 @@ use std::{fmt, str::FromStr};
 pub struct FaultProfile {
     /// The random seed. Default 1.
     pub seed: u64,
-    /// The number of nodes. Default 10.
+    /// The number of nodes, up to 100,000. Default 10.
+    #[serde(deserialize_with = "node_count")]
     pub nodes: u32,
     /// The CPUs of each node. Default 16.
     #[serde(with = "amount")]
@@ -97,6 +98,12 @@ impl Default for FaultProfile {
     }
 }
 
+fn node_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
+    let count = u64::deserialize(deserializer)?;
+    let nodes = u32::try_from(count).ok().filter(|it| *it <= 100_000);
+    nodes.ok_or_else(|| D::Error::custom(format!("{count} exceeds the limit of 100,000 nodes")))
+}
+
 /// An average number of events per unit of time, such as `2/min`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rate {
@@ -161,10 +168,14 @@ impl FromStr for Rate {
             let (_, per) = Self::UNITS.into_iter().find(|unit| unit.0 == per.trim())?;
             Some(Self { count, per })
         });
-        rate.ok_or_else(|| ParseValueError {
-            text: text.to_owned(),
-            expected: "rate; use a whole number per s, min or h, such as 2/min",
-        })
+        let expected = match rate {
+            // The simulated clock counts milliseconds.
+            Some(rate) if u64::from(rate.count) <= rate.per.0 => return Ok(rate),
+            Some(_) => "rate, because it exceeds the limit of 1000/s",
+            None => "rate; use a whole number per s, min or h, such as 2/min",
+        };
+        let text = text.to_owned();
+        Err(ParseValueError { text, expected })
     }
 }
 

@@ -129,7 +129,8 @@ pub fn nearest(name: &str) -> Vec<&'static Key> {
             .to_lowercase()
             .replace('-', "_")
     };
-    let query = last(name);
+    // The distance is slow to compute, and no key is this long.
+    let query = String::from_iter(last(name).chars().take(100));
     let distance_to = |candidate: String| {
         let distance = strsim::damerau_levenshtein(&query, &candidate);
         let is_substring = query.len() > 3

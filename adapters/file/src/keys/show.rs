@@ -135,7 +135,7 @@ depends on them. They also name a few internal settings that this page omits, wh
 - 0 means immediately or none, never \"unlimited\"; where allowed, `never` disables a timeout or interval.
 - An edited file takes effect [while the fleet runs](../operating.md#change-a-running-fleet).
 - Top-level keys that begin with `x-` are ignored, so they can hold YAML anchors.
-- A file may have up to 64 MiB.
+- A file may have up to 64 MiB, and 250,000 keys and values with its aliases expanded. A key may have 1 KiB, and a value 1 MiB.
 - NAME is a group's name. A nested key applies only if its map is set.
 
 This page is generated from `adapters/file/src/keys/`, and a test compares them. After a change there:

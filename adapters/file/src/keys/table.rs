@@ -104,7 +104,7 @@ groups.NAME.resources.cpu_limit | | QUANTITY | no limit | 4 | The CPU limit, for
 groups.NAME.resources.memory | | QUANTITY | no request, no limit | 1Gi | The memory request and limit. A process tree that exceeds it is killed (`oom_killed`).
 
 simulation.seed | | NUMBER | `1` | 7 | Random seed.
-simulation.nodes | | NUMBER | `10` | 12 | The number of nodes.
+simulation.nodes | | NUMBER | `10` | 12 | The number of nodes, up to 100,000.
 simulation.node_cpu | | QUANTITY | `16` | 8 | CPUs per node.
 simulation.node_memory | | QUANTITY | `64Gi` | 32Gi | Memory per node.
 simulation.node_pods | | NUMBER | `110` | 250 | Maximum pods per node.
