@@ -1,6 +1,9 @@
 //! Determines which local user owns the client end of a connection. This matters because a client
 //! that can set a pod template could run any command as the server's user.
 
+#[cfg(target_os = "linux")]
+mod sock_diag;
+
 use super::{
     connections::{LimitedListener, LongStreams},
     slots::Slot,
@@ -23,8 +26,7 @@ pub struct Peer {
     pub(super) long_streams: LongStreams,
     /// The connection's slot.
     pub slot: Arc<Slot>,
-    /// Whether the client runs as the server's user. Cached, because the kernel's socket tables can
-    /// be large.
+    /// Whether the client runs as the server's user. Cached for the next requests.
     same_user: Arc<OnceLock<bool>>,
 }
 
@@ -76,32 +78,30 @@ impl Peer {
     /// Whether the client runs as the server's user or as root. `false` if that cannot be
     /// determined, for example without `/proc`.
     pub(super) fn is_same_user(&self) -> bool {
-        // Try twice: the kernel may omit a socket from a table while other sockets are opened and
-        // closed.
-        *self
-            .same_user
-            .get_or_init(|| self.look_up_owner() || self.look_up_owner())
-    }
-
-    fn look_up_owner(&self) -> bool {
-        let tables = read_tables();
-        let known = effective_uid().zip(self.addresses);
-        known.is_some_and(|(user, addresses)| {
-            is_owned_by(&tables, addresses, user) || is_owned_by(&tables, addresses, ROOT)
+        *self.same_user.get_or_init(|| {
+            let known = effective_uid().zip(self.addresses);
+            known.is_some_and(|(user, addresses)| has_owner_among(addresses, &[user, ROOT]))
         })
     }
 }
 
-fn read_tables() -> String {
-    let tables = TABLES.map(fs::read_to_string);
-    tables.into_iter().flatten().collect()
-}
-
 /// Returns whether a process of this user has accepted the open connection from `client` to `server`.
 pub fn is_own_server(client: SocketAddr, server: SocketAddr) -> bool {
-    let look_up = |user| is_owned_by(&read_tables(), (server, client), user);
-    // Try twice, for the same reason as `Peer::is_same_user`.
-    effective_uid().is_some_and(|user| look_up(user) || look_up(user))
+    effective_uid().is_some_and(|user| has_owner_among((server, client), &[user]))
+}
+
+/// Returns whether one of `users` owns the open socket from the first address to the second.
+fn has_owner_among(addresses: (SocketAddr, SocketAddr), users: &[u32]) -> bool {
+    #[cfg(target_os = "linux")]
+    if let Some(owner) = sock_diag::owner(addresses.0, addresses.1) {
+        return users.contains(&owner);
+    }
+    // Some sandboxes have only the tables. Read them twice, because the kernel may omit a socket
+    // while others are opened and closed.
+    (0..2).any(|_| {
+        let tables = String::from_iter(TABLES.map(fs::read_to_string).into_iter().flatten());
+        (users.iter()).any(|user| is_owned_by(&tables, addresses, *user))
+    })
 }
 
 /// Root is trusted like the server's user.
