@@ -17,7 +17,7 @@ pub(super) const CAUSE_TIMEOUT: Span = Span::seconds(10);
 /// An executor is replaced after this many consecutive failures, because one that keeps failing and
 /// reconnecting would use up the attempts of every task.
 pub(super) const MAX_FAILURES: u8 = 2;
-/// The same for a shared client, whose errors need not come from its connection. With the default
+/// This limit applies instead to a shared client, whose errors need not come from its connection. With the default
 /// limit, a task has one attempt left for the replacement.
 const MAX_SHARED_FAILURES: u8 = 4;
 /// How long a shared client gets no tasks after a failure, doubled for each consecutive one.

@@ -17,7 +17,7 @@ class RefusedError(Exception):
 class Api:
     def __init__(self, host: str, port: int, certificate: Path) -> None:
         self.host, self.port = host, port
-        # Trust the server's own certificate, whoever has signed it.
+        # Trust the server's own certificate, regardless of its issuer.
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         self.tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
         self.tls.load_verify_locations(certificate)

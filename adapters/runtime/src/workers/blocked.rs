@@ -76,7 +76,7 @@ async fn permanent_blocks<C>(shared: &Shared<C>) -> BTreeMap<Group, Rejection> {
     let groups = handle.fleet_status().await.groups.into_iter();
     let blocks = groups.filter_map(|(group, view)| {
         view.blocked.as_ref()?;
-        // With this time, a failed probe is no obstacle, so only permanent ones remain.
+        // With this time, failed probes don't count, so only permanent obstacles remain.
         let blocked = (handle.pending_reasons).obstacle(&group, &view, Time::NEVER)?;
         let until = match blocked.reason {
             BlockedReason::Halted => {
