@@ -4,7 +4,7 @@ use crate::on_fake::{healthy_cluster, no_engine, worker};
 use evenkeel::{
     Fleet, PodTemplate, Running,
     core::{Span, config::GangSize, defaults},
-    fake::FakeCluster,
+    fake::{FakeCluster, Patch},
 };
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
@@ -58,7 +58,8 @@ async fn few_pods_wait_for_a_full_quota() {
     assert_eq!(pods(&cluster, "demo").1, 30);
     cluster.world(|world| world.set_queue(Some(1000)));
     // A pod shows its gate until the scheduler reaches it, which takes 16 s for all of them.
-    wait(17).await;
+    // The window may add a quarter to that.
+    wait(20).await;
     assert_eq!(pods(&cluster, "demo"), (vec![], 1000));
     assert_eq!(fleet.handle.status().borrow().groups["a"].failures, 0);
 }
@@ -94,14 +95,14 @@ async fn quota_that_trickles_in_does_not_open_the_window() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn pods_that_need_new_nodes_wait_twice() {
+async fn pods_that_need_new_nodes_wait_three_times() {
     for spread in [0, 7] {
         let cluster = with_quota(0);
         let _fleet = start(&cluster, 300, json!({}));
         let mut due = BTreeMap::new();
         // Each pod is admitted about 3 minutes after its creation, in the order of the queue.
-        // Between the two waits, the group waits for twice the spread of the first admissions.
-        for now in 0..2 * (180 + 4 * spread) + 8 * spread + 20 {
+        // Before the last wait, the group waits for twice the spread of the second admissions.
+        for now in 0..3 * (180 + 4 * spread) + 16 * spread + 20 {
             for (index, name) in pods(&cluster, "demo").0.into_iter().enumerate() {
                 due.entry(name)
                     .or_insert(now + 180 + index as u64 % 5 * spread);
@@ -111,6 +112,31 @@ async fn pods_that_need_new_nodes_wait_twice() {
             wait(1).await;
         }
         assert_eq!(pods(&cluster, "demo"), (vec![], 300), "{spread}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn one_turn_in_a_busy_queue_does_not_open_the_window() {
+    for is_provisioned in [false, true] {
+        let cluster = with_quota(0);
+        let _fleet = start(&cluster, 300, json!({}));
+        wait(60).await;
+        let waiting = pods(&cluster, "demo").0;
+        cluster.world(|world| {
+            let mut patch = Patch::default();
+            let annotation = "autoscaling.x-k8s.io/consume-provisioning-request".to_owned();
+            (patch.annotations).insert(annotation, is_provisioned.then(String::new));
+            for name in &waiting {
+                world.api("kueue").patch(name, &patch).expect("patched");
+            }
+            world.set_queue(Some(waiting.len() as u64));
+        });
+        wait(60).await;
+        let expected = match is_provisioned {
+            true => 300 - waiting.len(),
+            false => 5 + waiting.len(),
+        };
+        assert_eq!(pods(&cluster, "demo").0.len(), expected);
     }
 }
 

@@ -18,6 +18,8 @@ pub const QUEUE: &str = "kueue.x-k8s.io/queue-name";
 pub const QUEUE_MANAGED: &str = "kueue.x-k8s.io/managed";
 /// Kueue's label or annotation for the pod group that is admitted as a whole.
 pub const POD_GROUP: &str = "kueue.x-k8s.io/pod-group-name";
+/// The annotation that Kueue puts on a pod that it has admitted after a request for new nodes.
+pub const PROVISIONED: &str = "autoscaling.x-k8s.io/consume-provisioning-request";
 /// The annotation that, if `true`, lets a queued pod name its owner as its controller. Kueue then
 /// admits the pod as part of the owner's workload (LIVE-3).
 pub const QUEUED_WITH_OWNER: &str = "evenkeel.dev/queued-with-owner";

@@ -303,6 +303,7 @@ fn conditions(pod: &Pod, containers: &[(&ContainerStatus, bool)]) -> Conditions 
     let mut conditions = Conditions::default();
     conditions.waiting = waiting_reasons(pod, containers);
     conditions.pulling = pulling_container(pod).is_some();
+    conditions.provisioned = pod.metadata.annotations.contains_key(labels::PROVISIONED);
     if let Some(unscheduled) = unscheduled_condition(pod) {
         let message = unscheduled.message.as_deref().unwrap_or_default();
         conditions.queued = is_gated(unscheduled);

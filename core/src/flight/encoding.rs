@@ -253,7 +253,7 @@ impl WorkReport {
 impl Conditions {
     /// Returns each flag with its entry, which no kubelet uses as a waiting reason. They are
     /// stored in this order.
-    fn flags(&mut self) -> [(&'static str, &mut bool); 7] {
+    fn flags(&mut self) -> [(&'static str, &mut bool); 8] {
         [
             ("Pulling", &mut self.pulling),
             ("Queued", &mut self.queued),
@@ -262,6 +262,7 @@ impl Conditions {
             ("LabelsChanged", &mut self.labels_changed),
             ("QueuedSeparately", &mut self.queued_separately),
             ("QueuedTogether", &mut self.queued_together),
+            ("Provisioned", &mut self.provisioned),
         ]
     }
 }

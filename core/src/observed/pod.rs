@@ -157,6 +157,8 @@ pub struct Conditions {
     pub queued_separately: bool,
     /// That gate admits the pod only together with others, as in a pod group of Kueue (GROW-8).
     pub queued_together: bool,
+    /// A gate has admitted the pod after it had requested a node for it (GROW-8).
+    pub provisioned: bool,
     /// Some nodes have capacity for the pod, but its claim's volume cannot be attached to them
     /// (CLAIM).
     pub volume_node_conflict: bool,

@@ -1,6 +1,6 @@
 //! GROW-8: limits the pods that wait at a scheduling gate.
 //!
-//! A pod does not show why it waits, so the window follows the pattern of admissions. These come in
+//! A pod rarely shows why it waits, so the window follows the pattern of admissions. These come in
 //! *bursts*: a quota admits pods until it is full, whereas a gate that waits for new nodes eventually
 //! admits all that it was offered.
 
@@ -55,6 +55,8 @@ struct Burst {
     offered: u32,
     admitted: u32,
     size: u32,
+    /// Whether the previous burst [suggested a wait for nodes](Self::suggests_new_nodes).
+    repeats: bool,
 }
 
 impl Burst {
@@ -63,10 +65,15 @@ impl Burst {
         self.last_at.after(MIN_PAUSE.max(Span(self.wait.0 / 4)))
     }
 
-    /// Returns whether the gate took all that it was offered, and none of the pods that followed. A
-    /// quota does that only by coincidence.
+    /// Returns whether the gate took all that it was offered, and none of the pods that followed.
     fn was_limited_by_window(&self) -> bool {
         self.admitted == self.offered
+    }
+
+    /// A busy queue behaves like this too, if the next pods wait behind those of other applications.
+    /// But it rarely does so twice in a row.
+    fn suggests_new_nodes(&self) -> bool {
+        self.was_limited_by_window() && self.wait >= LONG_WAIT
     }
 
     /// Returns the period in which all pods may be created, so that they share the next long wait.
@@ -75,7 +82,7 @@ impl Burst {
         let from = self
             .last_at
             .after(PROMPT.max(Span(spread.0.saturating_mul(2))));
-        let is_open = self.was_limited_by_window() && self.wait >= LONG_WAIT;
+        let is_open = self.repeats && self.suggests_new_nodes();
         is_open.then_some((from, self.last_at.after(self.wait)))
     }
 }
@@ -88,6 +95,8 @@ pub(crate) struct GateWindow {
     /// Since when pods have been waiting without any admission.
     stalled_since: Time,
     burst: Option<Burst>,
+    /// Whether the gate has requested a node for the last pod that it admitted.
+    provisions_nodes: bool,
 }
 
 impl GateWindow {
@@ -104,6 +113,7 @@ impl GateWindow {
                     true => queued.max(BASE),
                     false => BASE,
                 },
+                repeats: previous.is_some_and(|it| it.suggests_new_nodes()),
             },
         };
         // If waits get longer, the gate already has more pods than it can process.
@@ -134,6 +144,7 @@ impl GateWindow {
     /// Returns how many more pods the group may create, or `None` without a limit.
     pub fn room(&self, tally: &Tally, config: &GroupConfig, now: Time) -> Option<u64> {
         let is_open = self.gate? == GateKind::Together
+            || self.provisions_nodes
             || self.gives_up_at(tally).is_some_and(|at| at <= now)
             || (self.open_period(tally)).is_some_and(|(from, until)| (from..until).contains(&now));
         let burst = self.burst.filter(|burst| now < burst.ends_at());
@@ -195,6 +206,7 @@ impl<S: Scope> Reducer<'_, S> {
             // The pod has never had a gate.
             None if queued == 0 => *window = GateWindow::default(),
             Some(seen) if view.deleting.is_none() => {
+                window.provisions_nodes = view.conditions.provisioned;
                 window.on_admitted(now, now.since(seen.startup_phase_since), queued);
             }
             _ => {}
