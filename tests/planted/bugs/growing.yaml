@@ -383,8 +383,7 @@ no-gate-window:
 gate-window-stays-closed:
   rule: GROW-8
   what: a group creates no further pod once the gate has admitted all that were waiting
-  mix: shared-queue
-  found-by: [L9]
+  found-by: [scenarios]
   edits:
     - file: core/src/rules/grow/gate_window.rs
       text: ".map_or(BASE, |it| it.size)"

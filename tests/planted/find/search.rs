@@ -83,7 +83,6 @@ fn describe(found: &Violation, expected: &str) -> String {
 fn test_cases(bug: &Bug, count: u64) -> impl Iterator<Item = TestCase> {
     let mix = match (bug.spec.mix, &*bug.spec.rule) {
         (Some(bugs::Mix::ScaleIn), _) => Mix::ScaleIn,
-        (Some(bugs::Mix::SharedQueue), _) => Mix::SharedQueue,
         (Some(bugs::Mix::Company), _) => Mix::Company,
         (Some(bugs::Mix::Fleets), _) => Mix::Only(vec![Kind::Fleets]),
         // Only its own fault mix has self-reporting workers.

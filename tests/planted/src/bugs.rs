@@ -48,8 +48,6 @@ pub struct BugSpec {
 pub enum Mix {
     /// All groups remove idle executors.
     ScaleIn,
-    /// The groups share a queue that outlasts the other faults.
-    SharedQueue,
     /// The fleet has its protections, and meets the faults of a company's cluster.
     Company,
     /// Operators run a Fleet.
