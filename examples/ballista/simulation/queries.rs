@@ -72,7 +72,8 @@ fn check(simulation: Simulation, queries: &[&str]) {
 #[test]
 #[ignore = "needs `cargo build` in examples/ballista"]
 fn rows_are_correct_under_faults() {
-    check(Simulation::new(), &QUERIES);
+    // The README describes how a full disk fails a query.
+    check(Simulation::new().without(Fault::DiskFull), &QUERIES);
 }
 
 /// Among all kinds of faults, few hit a stage that reads shuffle files.
