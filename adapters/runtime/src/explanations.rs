@@ -131,7 +131,7 @@ const fn describe_reason(reason: Reason) -> [&'static str; 3] {
         Reason::GateWindow => [
             "behind queued pods",
             "the pods are created once the scheduling gate admits those that already wait",
-            "wait, or raise the queue's quota",
+            "wait, or check the queue: with Kueue, `kubectl describe workloads` shows why pods wait",
         ],
         Reason::FleetPendingCap => [
             "fleet's max_pending",
