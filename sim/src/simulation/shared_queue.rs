@@ -19,9 +19,9 @@ const OWN_LIMITS: [Unmet; 3] = [Unmet::Suspended, Unmet::Halted, Unmet::MaxExecu
 /// The pods of one group.
 #[derive(Clone, Copy, Default)]
 struct Pods {
-    /// Those that are alive and have no gate. A pod that is older than the queue uses no quota.
+    /// The pods that are alive and have no gate. A pod that is older than the queue uses no quota.
     active: u64,
-    /// The active ones whose template should have been replaced.
+    /// The active pods whose template should have been replaced.
     outdated: u64,
 }
 
@@ -40,11 +40,14 @@ impl Simulation {
         };
         self.world.set_queue(Some(queue.pods));
         let start = self.world.now();
-        let mut right_since = start;
+        let (mut right_since, mut was_wrong) = (start, true);
         while !self.is_over() && self.world.now() < right_since.after(STABLE_FOR) {
             self.run(POLL_INTERVAL);
             self.resume_if_halted(start);
-            if let Some(problem) = self.misallocation(&queue) {
+            let problem = self.misallocation(&queue);
+            // One poll may fall into the moment that the queue needs to hand out freed quota.
+            let has_lasted = std::mem::replace(&mut was_wrong, problem.is_some());
+            if let Some(problem) = problem.filter(|_| has_lasted) {
                 right_since = self.world.now();
                 if right_since > start.after(timeout) {
                     self.violate("L9", problem);
