@@ -153,9 +153,9 @@ pub struct Conditions {
     pub pulling: bool,
     /// A scheduling gate holds the pod until it is admitted, as in a Kueue queue (GROW-6).
     pub queued: bool,
-    /// That gate admits the pod independently of other pods (GROW-8).
+    /// The gate admits the pod independently of other pods (GROW-8).
     pub queued_separately: bool,
-    /// That gate admits the pod only together with others, as in a pod group of Kueue (GROW-8).
+    /// The gate admits the pod only together with others, as in a pod group of Kueue (GROW-8).
     pub queued_together: bool,
     /// A gate has admitted the pod after it had requested a node for it (GROW-8).
     pub provisioned: bool,

@@ -24,9 +24,9 @@ const LONG_WAIT: Span = Span::seconds(20);
 /// The time in which a free quota admits the next pod.
 const PROMPT: Span = Span::seconds(5);
 /// How long a gate that may be waiting for all pods has to admit none, without and with admitted pods.
-const PATIENCE: [Span; 2] = [Span::seconds(30), Span::seconds(600)];
+const STALL_TIMEOUTS: [Span; 2] = [Span::seconds(30), Span::seconds(600)];
 
-/// What is known about how a gate admits pods.
+/// The way in which a gate admits pods.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 enum GateKind {
     Separately,
@@ -132,9 +132,9 @@ impl GateWindow {
 
     /// Returns when a gate that may be waiting for all pods gets them.
     fn gives_up_at(&self, tally: &Tally) -> Option<Time> {
-        let patience = PATIENCE[usize::from(tally.counting > waiting(tally))];
+        let timeout = STALL_TIMEOUTS[usize::from(tally.counting > waiting(tally))];
         let is_stalled = self.gate == Some(GateKind::Unknown) && tally.queued > 0;
-        is_stalled.then(|| self.stalled_since.after(patience))
+        is_stalled.then(|| self.stalled_since.after(timeout))
     }
 
     fn open_period(&self, tally: &Tally) -> Option<(Time, Time)> {
