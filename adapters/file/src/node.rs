@@ -265,7 +265,12 @@ fn error_message(error: &serde_saphyr::Error) -> String {
             let text = error.to_string();
             let line = text.lines().next().unwrap_or_default();
             let end = line.rfind(" at line ").unwrap_or(line.len());
-            format!("invalid YAML: {}", &line[..end])
+            match &line[..end] {
+                "recursion limit exceeded" => breach_message(&BudgetBreach::Depth {
+                    depth: MAX_DEPTH + 1,
+                }),
+                problem => format!("invalid YAML: {problem}"),
+            }
         }
     }
 }
