@@ -22,8 +22,8 @@ rolls-uncounted:
       text: .saturating_sub(summary.rolls.len() as u64)
       becomes: .saturating_sub(if PLANTED { 0 } else { summary.rolls.len() as u64 })
     - file: core/src/rules/roll/plan.rs
-      text: summary.counting() >= summary.surge_target();
-      becomes: summary.counting() >= summary.surge_target() || PLANTED;
+      text: summary.counting() + summary.withheld >= summary.surge_target();
+      becomes: summary.counting() + summary.withheld >= summary.surge_target() || PLANTED;
 
 readiness-ignored:
   rule: ROLL
