@@ -110,11 +110,13 @@ impl State {
     }
 
     /// Returns whether a full disk waits for the next process that writes.
+    #[cfg_attr(not(programs), allow(dead_code, reason = "only programs have disks"))]
     pub fn awaits_write(&self) -> bool {
         self.faults.full_disk.is_some()
     }
 
     /// Starts the waiting fault, because the process `name` on `host` has found its disk full.
+    #[cfg_attr(not(programs), allow(dead_code, reason = "only programs have disks"))]
     pub fn on_disk_filled(&mut self, host: String, name: &str) {
         let Some((index, lasts)) = self.faults.full_disk.take() else {
             return;
